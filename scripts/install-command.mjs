@@ -9,12 +9,12 @@ if (!folder || folder.startsWith('-') || extraArgs.length > 0) {
   console.error('usage: node scripts/install-command.mjs FOLDER');
   process.exit(2);
 }
-const link = join(folder, 'kubelab');
-if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === false) {
-  console.error(`kubelab: ${link} exists and is not a link; choose another folder`);
+const linkPath = join(folder, 'kubelab');
+if (lstatSync(linkPath, { throwIfNoEntry: false })?.isSymbolicLink() === false) {
+  console.error(`kubelab: ${linkPath} exists and is not a link; choose another folder`);
   process.exit(2);
 }
 prepareCluster();
 mkdirSync(folder, { recursive: true });
-rmSync(link, { force: true });
-symlinkSync(join(root, 'cli/bin/kubelab.mjs'), link);
+rmSync(linkPath, { force: true });
+symlinkSync(join(root, 'cli/bin/kubelab.mjs'), linkPath);

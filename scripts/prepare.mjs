@@ -149,7 +149,7 @@ function run(command, args, failureMessage) {
 
 /** All files that the compiler or a bundler reads. */
 function sources() {
-  const isSource =
+  const sourcePattern =
     /\.(c?ts|tsx)$|\/(tsconfig[\w.]*|package(-lock)?)\.json$|^\/(scripts\/build|services\/dashboard\/page|docs\/course)\//;
   const paths = [];
   const visit = (folder) => {
@@ -157,7 +157,7 @@ function sources() {
       if (/^(\.|dist$|node_modules$)/.test(file.name)) continue;
       const path = `${folder}/${file.name}`;
       if (file.isDirectory()) visit(path);
-      else if (isSource.test(path)) paths.push(root + path);
+      else if (sourcePattern.test(path)) paths.push(root + path);
     }
   };
   visit('');

@@ -8,7 +8,7 @@ import { BenchProject } from './containers/project.js';
 import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
 import { measureLibrary } from './library/main.js';
-import { machine } from './machine.js';
+import { describeMachine } from './machine.js';
 import { median } from './median.js';
 import { BenchCluster } from './workloads/bench-cluster.js';
 import { measureComponents } from './workloads/main.js';
@@ -94,7 +94,7 @@ export async function benchAgainst(options: Options): Promise<void> {
       const valuesByRound = (results: Metrics[]) => results.map((metrics) => metrics.get(title) ?? Number.NaN);
       return { title, ours: valuesByRound(currentResults), theirs: valuesByRound(baselineResults) };
     });
-    const result = { ...machine(root), against: machine(folder).commit, rows };
+    const result = { ...describeMachine(root), against: describeMachine(folder).commit, rows };
     process.stdout.write(`${json ? JSON.stringify(result) : formatTable(result)}\n`);
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -133,7 +133,7 @@ function measureProcesses(checkout: string): Promise<Metrics> {
   });
 }
 
-interface Result extends ReturnType<typeof machine> {
+interface Result extends ReturnType<typeof describeMachine> {
   /** The baseline commit. */
   readonly against: string;
   /** For each metric, its value in every round: `ours` for this checkout, `theirs` for the baseline. */

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type TestCluster, testCluster } from '@kubelab/e2e';
-import { machine } from './machine.js';
+import { describeMachine } from './machine.js';
 import { median } from './median.js';
 
 const port = 19_443;
@@ -42,10 +42,10 @@ export async function measureFailoverMs(cluster: TestCluster, round: number): Pr
   }
 }
 
-function printReport(root: string, name: string, measurements: readonly number[], json: boolean): void {
-  const machineInfo = machine(root);
-  const medianMs = Math.round(median(measurements));
-  const rounds = measurements.map((value) => Math.round(value));
+function printReport(root: string, name: string, durationsMs: readonly number[], json: boolean): void {
+  const machineInfo = describeMachine(root);
+  const medianMs = Math.round(median(durationsMs));
+  const rounds = durationsMs.map((value) => Math.round(value));
   if (json) process.stdout.write(`${JSON.stringify({ name, ...machineInfo, medianMs, rounds })}\n`);
   else
     process.stdout.write(
@@ -62,16 +62,16 @@ export async function benchCluster(
   scenario: 'start' | 'failover',
   options: { readonly rounds: number; readonly json: boolean },
 ): Promise<void> {
-  const measurements: number[] = [];
+  const durationsMs: number[] = [];
   if (scenario === 'start') {
-    for (let round = 0; round < options.rounds; round += 1) measurements.push(await measureStartupMs(root));
-    return printReport(root, 'up to ready', measurements, options.json);
+    for (let round = 0; round < options.rounds; round += 1) durationsMs.push(await measureStartupMs(root));
+    return printReport(root, 'up to ready', durationsMs, options.json);
   }
   const cluster = testCluster({ root, port, usesDefaultRuntime: true });
   try {
     await cluster.up();
     for (let round = 0; round < options.rounds; round += 1) {
-      measurements.push(await measureFailoverMs(cluster, round));
+      durationsMs.push(await measureFailoverMs(cluster, round));
       await sleep(recoveryMs);
     }
   } finally {
@@ -80,7 +80,7 @@ export async function benchCluster(
   printReport(
     root,
     'leader killed to next write (with the time kubectl itself takes)',
-    measurements,
+    durationsMs,
     options.json,
   );
 }

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createEnvironment, waitUntil } from '@kubelab/cli/envtest-driver';
-import { machine } from './machine.js';
+import { describeMachine } from './machine.js';
 import { median } from './median.js';
 
 interface EnvtestOptions {
@@ -26,27 +26,27 @@ interface Round {
  */
 export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOptions): Promise<void> {
   const tempDirectory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
-  const configurations: { name: string; folder: string; env: object; measured: Round[] }[] = [
-    { name: 'kubelab', folder: tempDirectory, env: {}, measured: [] },
+  const configurations: { name: string; folder: string; env: object; roundResults: Round[] }[] = [
+    { name: 'kubelab', folder: tempDirectory, env: {}, roundResults: [] },
     {
       name: 'kubelab, all controllers',
       folder: tempDirectory,
       env: { KUBELAB_ENVTEST_CONTROLLERS: 'all' },
-      measured: [],
+      roundResults: [],
     },
   ];
   if (assets !== undefined)
-    configurations.push({ name: 'etcd and kube-apiserver', folder: assets, env: {}, measured: [] });
+    configurations.push({ name: 'etcd and kube-apiserver', folder: assets, env: {}, roundResults: [] });
   try {
     execFileSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'envtest', '--directory', tempDirectory]);
     for (let round = 0; round <= rounds; round += 1)
-      for (const { folder, env, measured } of configurations) measured.push(await measure(folder, env));
+      for (const { folder, env, roundResults } of configurations) roundResults.push(await measureRound(folder, env));
   } finally {
     rmSync(tempDirectory, { recursive: true, force: true });
   }
-  const figures = configurations.map(({ name, measured }) => {
+  const figures = configurations.map(({ name, roundResults }) => {
     const medianOf = (metric: keyof Round) =>
-      Math.round(median(measured.slice(1).map((round) => round[metric])));
+      Math.round(median(roundResults.slice(1).map((round) => round[metric])));
     return {
       name,
       readyMs: medianOf('readyMs'),
@@ -54,7 +54,7 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
       memoryMiB: medianOf('memoryMiB'),
     };
   });
-  const machineInfo = machine(root);
+  const machineInfo = describeMachine(root);
   const lines = figures.map(
     ({ name, readyMs, stopMs, memoryMiB }) =>
       `${name.padEnd(26)}ready in ${readyMs} ms, stopped in ${stopMs} ms, ${memoryMiB} MiB`,
@@ -65,7 +65,7 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
   process.stdout.write(`${report}\n`);
 }
 
-async function measure(folder: string, env: object): Promise<Round> {
+async function measureRound(folder: string, env: object): Promise<Round> {
   const { startEtcd, startApiserver, callApi, stop } = await createEnvironment(folder);
   try {
     const startedMs = performance.now();

@@ -19,12 +19,12 @@ import {
 } from '@kubelab/world';
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
-import { keepOwner } from './host/owner.adapter.js';
+import { rememberOwner } from './host/owner.adapter.js';
 import { mountPoint, sharedPath } from './host/shared-directory.js';
 import { keyboardSignals, onInterrupt, handleOutputFailure, withCleanUp } from './host/signals.adapter.js';
 import { createProgram } from './program.js';
 
-const noLog = { level: 'silent', destination: { write: () => undefined } } as const;
+const silentLogOptions = { level: 'silent', destination: { write: () => undefined } } as const;
 const entryFile = fileURLToPath(import.meta.url);
 const root = resolve(dirname(entryFile), '../../..');
 /** npm runs scripts in the project's root directory. INIT_CWD has the user's directory. */
@@ -75,7 +75,7 @@ function runForeground(...[command, args, env]: Parameters<CommandHost['runForeg
 }
 
 /** Limit for standard input. Manifests are smaller than this. */
-const manifestBytesMax = 16 * 2 ** 20;
+const stdinBytesMax = 16 * 2 ** 20;
 
 async function readStdin(): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
@@ -83,8 +83,8 @@ async function readStdin(): Promise<Uint8Array> {
   for await (const chunk of process.stdin) {
     const bytes = Buffer.from(chunk);
     size += bytes.byteLength;
-    if (size > manifestBytesMax)
-      throw new UsageError(`standard input is larger than ${manifestBytesMax} bytes: apply it in parts`);
+    if (size > stdinBytesMax)
+      throw new UsageError(`standard input is larger than ${stdinBytesMax} bytes: apply it in parts`);
     chunks.push(bytes);
   }
   return Buffer.concat(chunks);
@@ -103,7 +103,7 @@ function resolvePath(userPath: string): string {
   const shared = process.env.KUBELAB_SHARED_DIRECTORY;
   if (shared === undefined) return resolve(workingDirectory, userPath);
   const path = sharedPath({ shared, workingDirectory }, userPath);
-  if (!isAbsolute(path)) process.on('exit', keepOwner(path));
+  if (!isAbsolute(path)) process.on('exit', rememberOwner(path));
   return path;
 }
 
@@ -152,8 +152,8 @@ const host: CommandHost = {
   },
   wireContext: (name, logPath) => {
     const identity = { component: 'cli', instance: name, world, keepsJournal: name === 'supervisor' };
-    const output = logPath === undefined ? noLog : { logPath };
-    const telemetry = createTelemetry({ ...identity, ...output });
+    const logOptions = logPath === undefined ? silentLogOptions : { logPath };
+    const telemetry = createTelemetry({ ...identity, ...logOptions });
     if (name === 'supervisor') collectGarbageWhenIdle(world, telemetry);
     return { world, telemetry, links: createLinks() };
   },

@@ -74,8 +74,8 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
   t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
   t.match(await readError(Buffer.alloc(0)), /is empty/);
   t.match(await readError(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
-  const newer = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
-  t.match(await readError(newer), /written by a newer version/);
+  const newerArchive = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
+  t.match(await readError(newerArchive), /written by a newer version/);
   const top = makeEntry('volumes/a', 'directory');
   for (const entries of [
     [makeEntry('pki/ca.key', 'file')],
@@ -119,25 +119,25 @@ t.test('a gzipped file is read without leaving a copy, and bzip2 is refused with
 });
 
 t.test('a volume in any state is saved or named', async (t) => {
-  const localVolume = (name: string, phase: string, spec: object = {}): PersistentVolume => ({
+  const makeLocalVolume = (name: string, phase: string, spec: object = {}): PersistentVolume => ({
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: { name, annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } },
-    spec: { hostPath: { path: `/data/volumes/${name}` }, nodeAffinity: onNode('node-1'), ...spec },
+    spec: { hostPath: { path: `/data/volumes/${name}` }, nodeAffinity: affinityTo('node-1'), ...spec },
     status: { phase },
   });
   const phases = ['Pending', 'Available', 'Bound', 'Released', 'Failed'];
   const remaining = [
-    ...phases.map((phase) => localVolume(phase, phase)),
-    localVolume('unused', 'Bound'),
-    localVolume('foreign', 'Available', { hostPath: { path: '/srv' } }),
-    { ...localVolume('spare', 'Available'), metadata: { name: 'spare' } },
-    localVolume('joined', 'Bound', { nodeAffinity: onNode('laptop') }),
-    localVolume('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
+    ...phases.map((phase) => makeLocalVolume(phase, phase)),
+    makeLocalVolume('unused', 'Bound'),
+    makeLocalVolume('foreign', 'Available', { hostPath: { path: '/srv' } }),
+    { ...makeLocalVolume('spare', 'Available'), metadata: { name: 'spare' } },
+    makeLocalVolume('joined', 'Bound', { nodeAffinity: affinityTo('laptop') }),
+    makeLocalVolume('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
   ];
   const deletedDuringBackup = [
-    localVolume('deleted', 'Bound'),
-    localVolume('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
+    makeLocalVolume('deleted', 'Bound'),
+    makeLocalVolume('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
   ];
   const pathsWithData = phases.map((phase) => `volumes/${phase}`);
   for (const isFolderShared of [true, false]) {
@@ -176,7 +176,7 @@ async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp)
   const stepsOf = (name: string) => ({ unstage: makeStep(`unstage ${name}`), install: makeStep(`install ${name}`) });
   const site: RestoreDriver = {
     prepare: async () => ['a', 'b'],
-    member: (name) => ({ stage: makeStep(`stage ${name}`), fence: makeStep(`fence ${name}`), ...stepsOf(name) }),
+    getMember: (name) => ({ stage: makeStep(`stage ${name}`), fence: makeStep(`fence ${name}`), ...stepsOf(name) }),
     volumes: () => ({
       stage: () => makeStep('stage v')().then(() => 0),
       provide: makeStep('provide d'),
@@ -196,7 +196,7 @@ async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp)
     unrestoredDisks: ['disks/d'],
     members: { a: address, b: address },
   };
-  const work = runRestore(world, site, plan, { progress: () => {}, interrupted: interruption.signal });
+  const work = runRestore(world, site, plan, { progress: () => {}, interruptSignal: interruption.signal });
   await (reason === undefined ? work : t.rejects(work, reason));
   return calls.join(', ');
 }
@@ -244,7 +244,7 @@ t.test('members that join become voters, and one that leaves gets no data', asyn
 });
 
 /** Builds store keys from objects, which are given by their paths below /registry/. */
-function keysOf(objects: Record<string, object>) {
+function makeBackupKeys(objects: Record<string, object>) {
   const values = new Map<string, string>();
   for (const [keyPath, object] of Object.entries(objects)) {
     const metadata = {
@@ -265,7 +265,7 @@ function keysOf(objects: Record<string, object>) {
   return { keys, values, objectAt: (keyPath: string) => JSON.parse(values.get(`/registry/${keyPath}`) ?? 'null') };
 }
 
-const onNode = (name: string) => ({
+const affinityTo = (name: string) => ({
   required: {
     nodeSelectorTerms: [
       { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] },
@@ -293,12 +293,12 @@ const composeObjects = {
   },
   'core/persistentvolumes/pvc-1': {
     metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } },
-    spec: { hostPath: { path: '/data/volumes/pvc-1' }, nodeAffinity: onNode('node-2') },
+    spec: { hostPath: { path: '/data/volumes/pvc-1' }, nodeAffinity: affinityTo('node-2') },
   },
 };
 
 t.test('objects are adapted to another cluster', async (t) => {
-  const { keys, values, objectAt } = keysOf(composeObjects);
+  const { keys, values, objectAt } = makeBackupKeys(composeObjects);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
   t.equal(adaptToTarget(keys, targetOf(cluster, 'new')).length, 4);
   t.strictSame(objectAt('core/services/default/web').spec, {
@@ -318,7 +318,7 @@ t.test('objects are adapted to another cluster', async (t) => {
   t.equal(objectAt('core/pods/default/done').status.phase, 'Succeeded');
   t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec, {
     hostPath: { path: '/new/volumes/pvc-1' },
-    nodeAffinity: onNode('node-1'),
+    nodeAffinity: affinityTo('node-1'),
   });
   t.strictSame(objectAt('core/configmaps/default/kube-root-ca.crt').data, { 'ca.crt': 'new' });
   t.strictSame(objectAt('core/secrets/default/token').data, {});
@@ -328,7 +328,7 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
   const saved = {
     metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },
   };
-  const { keys, objectAt } = keysOf({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
+  const { keys, objectAt } = makeBackupKeys({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
   const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
   t.strictSame(objectAt('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
@@ -337,24 +337,24 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
 });
 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
-  const { keys, objectAt } = keysOf(composeObjects);
+  const { keys, objectAt } = makeBackupKeys(composeObjects);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
-  t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
+  t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, affinityTo('node-1'));
 });
 
 t.test(
   'a restore into the same cluster leaves objects unchanged; unusable objects are refused',
   async (t) => {
-    const { keys, values } = keysOf(composeObjects);
+    const { keys, values } = makeBackupKeys(composeObjects);
     const originalValues = [...values];
     t.strictSame(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
     t.strictSame([...values], originalValues);
     t.throws(() => adaptToTarget(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
-    const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
+    const ipv6 = makeBackupKeys({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
     t.throws(() => adaptToTarget(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
     t.throws(
-      () => requireKubelabKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'),
+      () => requireKubelabKeys(makeBackupKeys({ 'namespaces/default': {} }).keys, 'f'),
       /not from a kubelab cluster/,
     );
     values.set('/kubelab/format', '{"format":3}');
@@ -363,7 +363,7 @@ t.test(
 );
 
 t.test('only a Compose cluster that replaces a lost cluster adopts the version of the backup', async (t) => {
-  const { keys } = keysOf(composeObjects);
+  const { keys } = makeBackupKeys(composeObjects);
   const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: t.testdir(), fromMachine: true };
   const minorAfterRestore = (version: string, caPem: string, containers = true) =>
     restoredMinorVersions(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem)

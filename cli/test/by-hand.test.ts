@@ -92,20 +92,20 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
     startError(makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': { ...stoppedState, isLearner: true } }), 'scheduler-0'),
     undefined,
   );
-  const lost = makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': stoppedState });
+  const withoutQuorum = makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': stoppedState });
   t.match(
-    startError(lost, 'scheduler-0'),
+    startError(withoutQuorum, 'scheduler-0'),
     /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/,
   );
-  t.match(problemsOf(lost)[0], /^etcd has no quorum/, 'the cause comes first');
-  t.equal(startError(lost, 'etcd-raft-1'), undefined, 'the missing member may start');
+  t.match(problemsOf(withoutQuorum)[0], /^etcd has no quorum/, 'the cause comes first');
+  t.equal(startError(withoutQuorum, 'etcd-raft-1'), undefined, 'the missing member may start');
 });
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
   t.match(startError(makeFacts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
   t.match(startError(makeFacts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
-  const inPod = { ...stoppedState, isStatic: true };
-  t.equal(startError(makeFacts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
+  const stoppedStaticPod = { ...stoppedState, isStatic: true };
+  t.equal(startError(makeFacts({ 'etcd-raft-0': stoppedStaticPod, 'apiserver-0': stoppedStaticPod }), 'node-1'), undefined);
 });
 
 t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {

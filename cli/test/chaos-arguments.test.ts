@@ -1,6 +1,6 @@
 import type { Fault, FaultOptions } from '@kubelab/chaos';
 import t from 'tap';
-import { ignoredFlags, parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
+import { findIgnoredFlags, parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
 
 /** Each case has the arguments of `kubelab chaos inject`, its flags, and the expected fault. */
 const validCases: readonly (readonly [string, FaultOptions, Fault])[] = [
@@ -114,12 +114,12 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
 });
 
 t.test('an inapplicable flag is an error, but only a warning in older fault syntax', async (t) => {
-  t.strictSame(ignoredFlags(['disk', 'node-1'], { full: true, wholeNode: true, duration: '1s' }), [
+  t.strictSame(findIgnoredFlags(['disk', 'node-1'], { full: true, wholeNode: true, duration: '1s' }), [
     '--whole-node',
   ]);
-  t.strictSame(ignoredFlags(['link', 'leader', '*'], { block: true, drop: ['AppendEntries'] }), []);
-  t.strictSame(ignoredFlags(['power-off', 'node-1'], { wholeNode: true }), []);
-  t.throws(() => ignoredFlags(['power-off', 'node-1'], { oneWay: true }), /--one-way does not apply/);
-  t.throws(() => ignoredFlags(['isolate', 'pod/db-0'], { wholeNode: true }), /--whole-node does not apply/);
-  t.throws(() => ignoredFlags(['pod-partition', 'a', 'b'], { from: 'api' }), /--from does not apply/);
+  t.strictSame(findIgnoredFlags(['link', 'leader', '*'], { block: true, drop: ['AppendEntries'] }), []);
+  t.strictSame(findIgnoredFlags(['power-off', 'node-1'], { wholeNode: true }), []);
+  t.throws(() => findIgnoredFlags(['power-off', 'node-1'], { oneWay: true }), /--one-way does not apply/);
+  t.throws(() => findIgnoredFlags(['isolate', 'pod/db-0'], { wholeNode: true }), /--whole-node does not apply/);
+  t.throws(() => findIgnoredFlags(['pod-partition', 'a', 'b'], { from: 'api' }), /--from does not apply/);
 });

@@ -15,9 +15,9 @@ t.test('a file system without locks is reported to the user', async (t) => {
   const lockMessages = { holder: 'the test', advice: '' };
   await (await lockCluster({ world, terminal }, directory, lockMessages)).release();
   t.strictSame(progress, []);
-  const lock = async () => ({ unsupported: 'ENOTSUP', release: async () => {} });
+  const unsupportedLock = async () => ({ unsupported: 'ENOTSUP', release: async () => {} });
   const disk = new Proxy(world.disk, {
-    get: (target, name) => (name === 'lock' ? lock : Reflect.get(target, name)),
+    get: (target, name) => (name === 'lock' ? unsupportedLock : Reflect.get(target, name)),
   });
   await lockCluster({ world: { ...world, disk }, terminal }, directory, lockMessages);
   t.match(progress, [/^warning: .* cannot be locked on this file system \(ENOTSUP\)\./]);

@@ -2,7 +2,7 @@
 // the same time.
 
 import { type KnownCluster, supervisorAddress } from '@kubelab/supervisor/cluster';
-import { lockHandler, lockMethod } from '@kubelab/supervisor/service';
+import { createLockHandler, lockMethod } from '@kubelab/supervisor/service';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire, type WireService } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -38,7 +38,7 @@ function setUp(target: KnownCluster) {
   return {
     lines,
     sleep: (ms: number) => context.world.timers.sleep(ms),
-    serve: (service: WireService = { stream: { [lockMethod]: lockHandler() } }) =>
+    serve: (service: WireService = { stream: { [lockMethod]: createLockHandler() } }) =>
       serveWire(supervisor, { address, tls, services: [service] }),
     command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
       withCommandLock(host, { target, command, waitMs }, async (lock) => work?.(lock)).then(

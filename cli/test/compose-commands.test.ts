@@ -32,16 +32,16 @@ import { shellPathOnHost } from '../src/features/access/machine-paths.js';
 
 t.setTimeout(120_000);
 
-const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
+const cliPath = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const folder = t.testdir({ out: {} });
 /** The data directory on the host. */
-const out = join(folder, 'out');
+const hostDirectory = join(folder, 'out');
 /** The data directory as the CLI's container sees it. */
 const containerDirectory = join(folder, 'state');
 const world = createRealWorld({ host: 'test' });
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
-const kubelab = async (dataDirectory: string, ...args: readonly string[]) =>
-  (await promisify(execFile)(process.execPath, [main, '--data', dataDirectory, ...args])).stdout;
+const runKubelab = async (dataDirectory: string, ...args: readonly string[]) =>
+  (await promisify(execFile)(process.execPath, [cliPath, '--data', dataDirectory, ...args])).stdout;
 
 async function loadCluster(directory: string): Promise<KnownCluster> {
   const found = await loadKnownCluster(world, directory);
@@ -49,27 +49,27 @@ async function loadCluster(directory: string): Promise<KnownCluster> {
   return found;
 }
 
-const processes = { port: 7443, nodes: 0, hollowNodes: 0, dataDirectory: out, startedAtMs: 1 };
+const processes = { port: 7443, nodes: 0, hollowNodes: 0, dataDirectory: hostDirectory, startedAtMs: 1 };
 const readClusterFiles = () =>
   ['cluster.json', 'kubeconfig', 'pki/ca.crt', 'pki/admin.key'].map((file) =>
-    readFileSync(join(out, file), 'utf8'),
+    readFileSync(join(hostDirectory, file), 'utf8'),
   );
 
 t.test('set-up leaves the files of a running cluster of processes alone', async (t) => {
   await preparePki(world, processes);
   await writeCluster(world, processes);
-  await world.disk.writeFileAtomic(join(out, 'supervisor.pid'), '1\n');
-  const lock = await world.disk.lock(out, { holder: 'the test', waitMs: 0 });
+  await world.disk.writeFileAtomic(join(hostDirectory, 'supervisor.pid'), '1\n');
+  const lock = await world.disk.lock(hostDirectory, { holder: 'the test', waitMs: 0 });
   const originalFiles = readClusterFiles();
   const portFlags = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
-    kubelab(
+    runKubelab(
       containerDirectory,
       'set-up-containers',
       '--net=172.30.64',
       ...portFlags,
       '--folder=./.kubelab',
-      `--kubeconfig=${out}/kubeconfig`,
+      `--kubeconfig=${hostDirectory}/kubeconfig`,
     );
   await setUp();
   t.strictSame(readClusterFiles(), originalFiles);
@@ -83,15 +83,15 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
 });
 
 t.test('commands use published ports from the machine, and service names inside the network', async (t) => {
-  const [machine, tools] = [
-    (await loadCluster(`${out}/compose`)).cluster,
+  const [hostView, tools] = [
+    (await loadCluster(`${hostDirectory}/compose`)).cluster,
     (await loadCluster(containerDirectory)).cluster,
   ];
-  t.strictSame(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
+  t.strictSame(addressesOf(hostView, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
   t.strictSame(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
-  t.strictSame(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
-  t.equal(nodePortAddress(machine, 32_000), undefined, 'port 32000 is not published');
-  t.strictSame(supervisorAddress(machine), { host: '127.0.0.1', port: 26_495 });
+  t.strictSame(nodePortAddress(hostView, 30_080), { host: '127.0.0.1', port: 20_080 });
+  t.equal(nodePortAddress(hostView, 32_000), undefined, 'port 32000 is not published');
+  t.strictSame(supervisorAddress(hostView), { host: '127.0.0.1', port: 26_495 });
   t.strictSame(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
   t.strictSame(
     [6464, 30_080].map((port) => publishedPort(tools, port)),
@@ -100,7 +100,7 @@ t.test('commands use published ports from the machine, and service names inside 
 });
 
 t.test('env prints values for the machine, also in a container', async (t) => {
-  const output = await kubelab(containerDirectory, 'env', 'etcdctl');
+  const output = await runKubelab(containerDirectory, 'env', 'etcdctl');
   t.match(
     output,
     'ETCDCTL_ENDPOINTS=https://127.0.0.1:26504,https://127.0.0.1:26505,https://127.0.0.1:26506\n',
@@ -120,16 +120,16 @@ t.test('env prints values for the machine, also in a container', async (t) => {
 
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
   const scrapeConfigOf = async (dataDirectory: string) =>
-    parse(await kubelab(dataDirectory, 'env', 'prometheus')).scrape_configs[0];
-  const [onMachine, containerConfig] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(containerDirectory)];
+    parse(await runKubelab(dataDirectory, 'env', 'prometheus')).scrape_configs[0];
+  const [hostConfig, containerConfig] = [await scrapeConfigOf(`${hostDirectory}/compose`), await scrapeConfigOf(containerDirectory)];
   t.strictSame(
-    onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,
+    hostConfig.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,
     ['127.0.0.1:27000'],
   );
-  t.strictSame(containerConfig.static_configs, onMachine.static_configs);
+  t.strictSame(containerConfig.static_configs, hostConfig.static_configs);
   t.equal(containerConfig.tls_config.key_file, '.kubelab/compose/pki/prometheus.key');
-  t.equal(onMachine.tls_config.key_file, `${out}/compose/pki/prometheus.key`);
-  t.match(readFileSync(onMachine.tls_config.key_file, 'utf8'), 'PRIVATE KEY');
+  t.equal(hostConfig.tls_config.key_file, `${hostDirectory}/compose/pki/prometheus.key`);
+  t.match(readFileSync(hostConfig.tls_config.key_file, 'utf8'), 'PRIVATE KEY');
 });
 
 t.test('commands prefer a running cluster (processes first), then the one started last', async (t) => {
@@ -143,28 +143,28 @@ t.test('commands prefer a running cluster (processes first), then the one starte
     return server;
   };
   // The supervisors listen on free ports, which are then written to each cluster's cluster.json.
-  const [processSupervisor, composeSupervisor] = [await serve(out), await serve(`${out}/compose`)];
+  const [processSupervisor, composeSupervisor] = [await serve(hostDirectory), await serve(`${hostDirectory}/compose`)];
   const port = processSupervisor.address.port - ports(0).supervisor.port;
   const published = { prefix: '', ports: { 6495: composeSupervisor.address.port }, address: '127.0.0.1' };
-  await writeCluster(world, { ...(await loadCluster(`${out}/compose`)).cluster, published, startedAtMs: 2 });
+  await writeCluster(world, { ...(await loadCluster(`${hostDirectory}/compose`)).cluster, published, startedAtMs: 2 });
   const chosen = async (startedAtMs: number) => {
     await writeCluster(world, { ...processes, port, startedAtMs });
-    return (await selectCluster(world, out))?.cluster.containers === true ? 'compose' : 'processes';
+    return (await selectCluster(world, hostDirectory))?.cluster.containers === true ? 'compose' : 'processes';
   };
   t.equal(await chosen(1), 'processes', 'both run');
-  t.match(await kubelab(out, 'clusters'), /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/);
+  t.match(await runKubelab(hostDirectory, 'clusters'), /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/);
   await processSupervisor.close(0);
   t.equal(await chosen(3), 'compose', 'only the containers run');
-  await t.rejects(kubelab(out, 'down', '--wipe'), /'docker compose down --volumes'/);
+  await t.rejects(runKubelab(hostDirectory, 'down', '--wipe'), /'docker compose down --volumes'/);
   await composeSupervisor.close(0);
   t.strictSame([await chosen(1), await chosen(3)], ['compose', 'processes'], 'neither cluster runs');
 });
 
 t.test('if no container runs, the error says how to start the containers', async (t) => {
-  const { cluster } = await loadCluster(`${out}/compose`);
+  const { cluster } = await loadCluster(`${hostDirectory}/compose`);
   const server = await serveWire(context, {
     address: local(0),
-    tls: (await loadCluster(out)).tls,
+    tls: (await loadCluster(hostDirectory)).tls,
     services: [],
   });
   t.teardown(() => server.close(0));
@@ -177,7 +177,7 @@ t.test('if no container runs, the error says how to start the containers', async
   await writeCluster(world, { ...cluster, published, startedAtMs: 4 });
   await Promise.all(
     ['status', 'dashboard'].map((command) =>
-      t.rejects(kubelab(out, command), /are not running; start them with 'docker compose up -d'/, command),
+      t.rejects(runKubelab(hostDirectory, command), /are not running; start them with 'docker compose up -d'/, command),
     ),
   );
 });
@@ -190,6 +190,6 @@ t.test("hints name the user's way to run kubelab, and never the container's fold
 });
 
 t.test('in the container, up and down name the commands of Docker', async (t) => {
-  await t.rejects(kubelab('/state', 'up'), /'docker compose up -d'/);
-  await t.rejects(kubelab('/state', 'down', '--wipe'), /'docker compose down --volumes'/);
+  await t.rejects(runKubelab('/state', 'up'), /'docker compose up -d'/);
+  await t.rejects(runKubelab('/state', 'down', '--wipe'), /'docker compose down --volumes'/);
 });

@@ -26,17 +26,17 @@ t.test('no service depends on a component, so starting a service starts no other
     maxAliasCount: -1,
   });
   t.ok(services['etcd-raft-4'] && services['node-3']);
-  const needed = Object.values(services).flatMap((service) =>
+  const dependencies = Object.values(services).flatMap((service) =>
     Object.keys(propertiesOf(service).depends_on ?? {}),
   );
-  t.ok(needed.includes('set-up'));
+  t.ok(dependencies.includes('set-up'));
   t.strictSame(
-    needed.filter((name) => parseInstanceName(name) || name === 'supervisor'),
+    dependencies.filter((name) => parseInstanceName(name) || name === 'supervisor'),
     [],
   );
   t.equal(services['node-3'].network_mode, 'service:machine-3');
   t.notMatch(
-    needed.join(),
+    dependencies.join(),
     'machine-',
     'no explicit dependency on a machine container, which would break the restart order',
   );

@@ -37,7 +37,7 @@ t.test('only nodes that run containers get more privileges than Docker grants by
   for (const [name, service] of Object.entries(services)) {
     const isNode = name.startsWith('node-');
     const { privileged, cap_drop: droppedCapabilities, cap_add: addedCapabilities = [] } = service;
-    const options = (isNode ? processNodeSettings : service)?.security_opt;
+    const securityOptions = (isNode ? processNodeSettings : service)?.security_opt;
     t.strictSame(
       [
         privileged,
@@ -48,9 +48,9 @@ t.test('only nodes that run containers get more privileges than Docker grants by
       [undefined, ['ALL'], [], isNode],
       name,
     );
-    t.match(options?.[0], /^no-new-privileges:/, name);
+    t.match(securityOptions?.[0], /^no-new-privileges:/, name);
     const hasBindMounts = service.volumes?.some((mount) => /^[.$]/.test(mount));
-    t.strictSame(options?.slice(1), hasBindMounts ? ['label=disable'] : [], `SELinux and ${name}`);
+    t.strictSame(securityOptions?.slice(1), hasBindMounts ? ['label=disable'] : [], `SELinux and ${name}`);
   }
 });
 
@@ -60,17 +60,17 @@ t.test("each container in a machine's network watches that machine", async (t) =
   );
   t.ok(sharing.length > 6);
   for (const [name, { network_mode: mode = '', entrypoint = [] }] of sharing) {
-    const [, lock] = services[mode.replace('service:', '')]?.entrypoint ?? [];
-    t.strictSame(entrypoint.slice(0, 2), ['deploy/compose/on-machine.sh', lock], name);
+    const [, lockPath] = services[mode.replace('service:', '')]?.entrypoint ?? [];
+    t.strictSame(entrypoint.slice(0, 2), ['deploy/compose/on-machine.sh', lockPath], name);
   }
 });
 
 t.test('a kubelet that exits is started again, with growing delays, until SIGTERM', async (t) => {
   // The first two runs fail. The third one waits for the signal.
-  const kubelet = `echo run >>runs; [ "$(wc -l <runs)" -gt 2 ] || exit 3
+  const fakeKubeletScript = `echo run >>runs; [ "$(wc -l <runs)" -gt 2 ] || exit 3
 trap 'echo stopped >&2; exit' TERM; echo "runs with $1" >&2; while :; do sleep 0.05; done`;
   const folder = t.testdir();
-  const script = spawn(join(root, 'deploy/compose/kubelet.sh'), ['unused', 'sh', '-c', kubelet, 'kubelet'], {
+  const script = spawn(join(root, 'deploy/compose/kubelet.sh'), ['unused', 'sh', '-c', fakeKubeletScript, 'kubelet'], {
     cwd: folder,
     env: { PATH: process.env.PATH, KUBELAB_RUNTIME: 'process', KUBELAB_HEALTH_DIRECTORY: folder },
   });

@@ -150,7 +150,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   // No container responds.
   const containers = Object.assign(new WatchedContainers(context, tls, []), { setSpecs: async () => {} });
-  const machinery = createContainerDriver({
+  const driver = createContainerDriver({
     context,
     tls,
     reissue: async () => {},
@@ -171,17 +171,17 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   };
   const small = { ...defaultCluster, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
-  await machinery.apply(beginChange(small, addChange('etcd-raft')).cluster);
+  await driver.apply(beginChange(small, addChange('etcd-raft')).cluster);
   t.match(readFileSync(`${keysFolder}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
-  await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
+  await startsOnlyAfter(() => driver.start('etcd-raft-1'));
   writeFileSync(`${dataFolder}/wal`, 'new');
   await once(runAdmitScript(), 'exit');
   t.ok(existsSync(`${dataFolder}/wal`), 'a restart erases nothing');
 
-  await machinery.stop('etcd-raft-1');
-  await machinery.erase('etcd-raft-1');
-  await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
-  await machinery.apply(applyChanges(small, addChange('etcd-raft'), remove('etcd-raft-0')));
+  await driver.stop('etcd-raft-1');
+  await driver.erase('etcd-raft-1');
+  await startsOnlyAfter(() => driver.start('etcd-raft-1'));
+  await driver.apply(applyChanges(small, addChange('etcd-raft'), remove('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keysFolder}/erase`));
   t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
@@ -261,7 +261,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
   const { cluster, places: paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   const docker = await openDockerSteps();
-  await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
+  await t.rejects(docker.requestChange(() => Promise.reject(new Error('refused'))));
   t.strictSame(readdirSync(paths.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
 
   await writeCluster(world, applyChanges(cluster, addChange('kubelet'), remove('node-1')));
@@ -291,15 +291,15 @@ t.test('a change continues if the response of the supervisor is lost', async (t)
     await writeCluster(world, beginChange(cluster, addChange('etcd-raft')).cluster);
     throw new NoSupervisor(cluster);
   };
-  t.strictSame(await (await openDockerSteps()).noting(request), ['etcd-raft-3']);
+  t.strictSame(await (await openDockerSteps()).requestChange(request), ['etcd-raft-3']);
 });
 
 t.test('a node that Docker has failed to start can be removed without another attempt', async (t) => {
   const { cluster, openDockerSteps } = await mockCliContainer(t);
-  const joining = beginChange(cluster, addChange('kubelet')).cluster;
-  await writeCluster(world, joining);
+  const joiningCluster = beginChange(cluster, addChange('kubelet')).cluster;
+  await writeCluster(world, joiningCluster);
   t.ok(await (await openDockerSteps()).startJoining('add'));
-  await writeCluster(world, beginChange(joining, remove('node-3')).cluster);
+  await writeCluster(world, beginChange(joiningCluster, remove('node-3')).cluster);
   t.notOk(await (await openDockerSteps()).startJoining('remove'));
 });
 
@@ -308,7 +308,7 @@ t.test('finishing a change starts a stopped cluster, without its removed contain
   await writeCluster(world, applyChanges(cluster, remove('scheduler-0')));
   const docker = await openDockerSteps();
   await docker.startJoining('first');
-  await docker.interrupted('again');
+  await docker.resumeInterrupted('again');
   t.equal(
     readCheckoutFile('.compose/steps'),
     'compose rm --stop --force scheduler-0\ncompose up --detach\nresume again\n',

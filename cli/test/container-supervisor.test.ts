@@ -11,7 +11,7 @@ import {
   type ComponentKind,
   type ComponentSpec,
   local,
-  operatorTls,
+  readOperatorTls,
 } from '@kubelab/supervisor/cluster';
 import { startContainerSupervisor } from '@kubelab/supervisor/containers';
 import {
@@ -82,7 +82,7 @@ const requestOf = (name: string) => ({
 });
 await ensurePki(world, pki, ['admin', 'node-1', 'kube-proxy-1'].map(requestOf));
 await reissueCertificate(world, pki, requestOf('node-1.expired'), { expired: true });
-const tls = await operatorTls(world, pki);
+const tls = await readOperatorTls(world, pki);
 const specs = [await specOf('node-1', 'kubelet'), await specOf('kube-proxy-1', 'kube-proxy')];
 const processHost = {
   world: real,
@@ -117,13 +117,13 @@ const client = connectSupervisor({ ...context, world: real }, cluster, tls);
 
 t.teardown(async () => {
   await Promise.all([client.close(), supervisor.close()]);
-  await Promise.all([...fakeContainers.values()].map((managed) => managed.stop(1_000)));
+  await Promise.all([...fakeContainers.values()].map((managedProcess) => managedProcess.stop(1_000)));
   rmSync(folder, { recursive: true, force: true });
 });
 
 async function sendControl(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
   // Resets the backoff, which would otherwise slow down each restart.
-  for (const managed of fakeContainers.values()) managed.consecutiveExits = 0;
+  for (const managedProcess of fakeContainers.values()) managedProcess.consecutiveExits = 0;
   const affectedComponents = await client.control({ action, name, wholeNode });
   return affectedComponents.map((target) => `${target.name} ${target.before}`);
 }
@@ -150,7 +150,7 @@ t.test('the supervisor waits until all components are ready, and names the missi
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);
-  await Promise.all([supervisor.untilReady(), ...[...fakeContainers.values()].map((managed) => managed.start())]);
+  await Promise.all([supervisor.untilReady(), ...[...fakeContainers.values()].map((managedProcess) => managedProcess.start())]);
   const status = await client.status();
   t.match(status, { ready: true, components: [{ state: 'running', role: 'standing', restarts: 0 }] });
   t.match(containerFindings({ runtime: 'namespace' }, status), [{ ok: true }, { ok: true }]);

@@ -10,11 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
 
-const main = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
+const cliPath = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const folder = t.testdir({ 'docker-compose.yml': '', out: {}, state: {} });
 const pathTo = (path: string) => join(folder, path);
-const kubelab = async (...args: readonly string[]) =>
-  (await promisify(execFile)(process.execPath, [main, '--data', pathTo('state'), ...args])).stdout;
+const runKubelab = async (...args: readonly string[]) =>
+  (await promisify(execFile)(process.execPath, [cliPath, '--data', pathTo('state'), ...args])).stdout;
 
 t.test('files from the container belong to the owner of the checkout', async (t) => {
   const sample = pathTo('docker-compose.yml');
@@ -28,7 +28,7 @@ t.test('files from the container belong to the owner of the checkout', async (t)
     '--identities',
     pathTo('identities'),
   ];
-  await kubelab('set-up-containers', '--net', '172.30.64', '--port', '6443', ...flags);
+  await runKubelab('set-up-containers', '--net', '172.30.64', '--port', '6443', ...flags);
   const { uid, gid } = statSync(sample);
   for (const path of ['out', 'out/kubeconfig']) t.match(statSync(pathTo(path)), { uid, gid }, path);
   t.equal(statSync(pathTo('out/kubeconfig')).mode & 0o777, 0o600, 'only the owner can read the kubeconfig');
@@ -47,7 +47,7 @@ t.test('the kubeconfig of a published cluster has its public address', async (t)
   const pathTo = (path: string) => join(t.testdirName, path);
   t.testdir({ state: {} });
   const flags = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', pathTo('kubeconfig')];
-  await kubelab('--data', pathTo('state'), 'set-up-containers', ...flags, '--address', '192.0.2.7');
+  await runKubelab('--data', pathTo('state'), 'set-up-containers', ...flags, '--address', '192.0.2.7');
   t.match(readFileSync(pathTo('kubeconfig'), 'utf8'), 'server: https://192.0.2.7:6443');
   const altNamesOf = (name: string) =>
     new X509Certificate(readFileSync(pathTo(`state/pki/${name}.crt`))).subjectAltName;
@@ -55,7 +55,7 @@ t.test('the kubeconfig of a published cluster has its public address', async (t)
   t.match(altNamesOf('dashboard-0'), 'IP Address:192.0.2.7');
   t.notMatch(altNamesOf('scheduler-0'), '192.0.2.7');
   await t.rejects(
-    kubelab('set-up-containers', ...flags, '--address', 'lab.local'),
+    runKubelab('set-up-containers', ...flags, '--address', 'lab.local'),
     /must be an IPv4 address/,
   );
 });
@@ -63,7 +63,7 @@ t.test('the kubeconfig of a published cluster has its public address', async (t)
 t.test('incompatible node settings are refused', async (t) => {
   const flags = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', pathTo('other')];
   const setUpWithRuntime = (runtime: string) =>
-    kubelab('set-up-containers', ...flags, '--proxy-mode', 'nftables', '--runtime', runtime);
+    runKubelab('set-up-containers', ...flags, '--proxy-mode', 'nftables', '--runtime', runtime);
   await t.rejects(setUpWithRuntime('process'), /KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace/);
   await t.resolves(setUpWithRuntime('namespace'));
 });
@@ -76,7 +76,7 @@ t.test('the dashboard link of a published cluster is HTTPS by default', async (t
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
-  const link = await kubelab('dashboard', '--kubeconfig', pathTo('out/kubeconfig'), '--port', `${port}`);
+  const link = await runKubelab('dashboard', '--kubeconfig', pathTo('out/kubeconfig'), '--port', `${port}`);
   t.equal(link, `https://127.0.0.1:${port}/login?token=once\n`);
 });
 
@@ -91,7 +91,7 @@ t.test(
       `--nodes-folder=${tempDirectory}/nodes`,
     ];
     const runtimeAfter = async (runtimeFlag: string) => {
-      await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${runtimeFlag}`);
+      await runKubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${runtimeFlag}`);
       return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
     };
     t.equal(await runtimeAfter(''), 'namespace');

@@ -76,13 +76,13 @@ t.test('writes during a kill are counted; a write without a response is retried'
   const stopping = probe.stop();
   await simulation.run({ untilMs: 1_100 });
   const writes = await stopping;
-  t.match(writes, { failedCount: 0, repeated: 1, lost: false });
+  t.match(writes, { failedCount: 0, repeated: 1, hasLostWrite: false });
   t.ok(writes.count > 20);
   t.match(
     describeWrites(writes),
     /^\d+ writes during the recovery: none failed, none was lost, the slowest took .* \(1 got no response/,
   );
-  t.match(describeWrites({ ...writes, failedCount: 2, lost: true }), /: 2 failed, an acknowledged write is LOST/);
+  t.match(describeWrites({ ...writes, failedCount: 2, hasLostWrite: true }), /: 2 failed, an acknowledged write is LOST/);
 });
 
 t.test('a kill can be reported while etcd has no quorum', async (t) => {
@@ -105,6 +105,6 @@ t.test('a kill can be reported while etcd has no quorum', async (t) => {
   const stopping = probe.stop();
   await simulation.run({ untilMs: 1_000 });
   const writes = await stopping;
-  t.equal(writes.lost, undefined);
+  t.equal(writes.hasLostWrite, undefined);
   t.match(describeWrites(writes), /etcd is not responding now/);
 });

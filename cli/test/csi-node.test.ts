@@ -30,7 +30,7 @@ import t from 'tap';
 
 const claimKind = knownKind('', 'v1', 'PersistentVolumeClaim');
 const volumeKind = knownKind('', 'v1', 'PersistentVolume');
-const id = { driver: 'disk.example', volumeHandle: 'x' };
+const volumeId = { driver: 'disk.example', volumeHandle: 'x' };
 const storage = 'storage.k8s.io/v1';
 
 class TestNode extends SimulatedCluster {
@@ -41,7 +41,7 @@ class TestNode extends SimulatedCluster {
   readonly plugin: { -readonly [Name in keyof NodePlugin]: NodePlugin[Name] } = {
     getInfo: () => ({
       type: 'CSIPlugin',
-      name: id.driver,
+      name: volumeId.driver,
       endpoint: '/csi.sock',
       supportedVersions: ['1.0.0'],
     }),
@@ -77,7 +77,7 @@ class TestNode extends SimulatedCluster {
     await node.create(csiDriverKind, {
       apiVersion: storage,
       kind: 'CSIDriver',
-      metadata: { name: id.driver },
+      metadata: { name: volumeId.driver },
       spec,
     });
     await node.create(secretKind, {
@@ -152,7 +152,7 @@ class TestNode extends SimulatedCluster {
     return this.runUntilDone(() => this.manager.setUp(request));
   }
 
-  async inUse(): Promise<string[] | undefined> {
+  async volumesInUse(): Promise<string[] | undefined> {
     await this.advance(1_000);
     return (await this.get<Node>(nodeKind, 'node-1')).status?.volumesInUse;
   }
@@ -173,7 +173,7 @@ class TestNode extends SimulatedCluster {
 async function createBoundPvc(node: TestNode): Promise<void> {
   const [capacity, accessModes] = [{ storage: '1Gi' }, ['ReadWriteOnce']];
   const csi = {
-    ...id,
+    ...volumeId,
     volumeAttributes: { tier: 'fast' },
     nodeStageSecretRef: { name: 's', namespace: 'default' },
   };
@@ -194,8 +194,8 @@ async function createBoundPvc(node: TestNode): Promise<void> {
 }
 
 async function attachVolume(node: TestNode): Promise<void> {
-  const name = attachmentName(id, 'node-1');
-  const spec = { attacher: id.driver, nodeName: 'node-1', source: { persistentVolumeName: 'v' } };
+  const name = attachmentName(volumeId, 'node-1');
+  const spec = { attacher: volumeId.driver, nodeName: 'node-1', source: { persistentVolumeName: 'v' } };
   await node.create(volumeAttachmentKind, {
     apiVersion: storage,
     kind: 'VolumeAttachment',
@@ -211,7 +211,7 @@ async function attachVolume(node: TestNode): Promise<void> {
   await node.patch(
     nodeKind,
     'node-1',
-    { status: { volumesAttached: [{ name: uniqueVolumeName(id), devicePath: '' }] } },
+    { status: { volumesAttached: [{ name: uniqueVolumeName(volumeId), devicePath: '' }] } },
     'status',
   );
   await node.advance(1_000);
@@ -225,7 +225,7 @@ t.test('a plugin is registered while its socket exists, and is notified if that 
     return (await node.get<CSINode>(csiNodeKind, 'node-1')).spec.drivers ?? [];
   };
   t.strictSame(await rescanDrivers(), [
-    { name: id.driver, nodeID: 'n1', topologyKeys: ['disk.example/rack'], allocatable: { count: 3 } },
+    { name: volumeId.driver, nodeID: 'n1', topologyKeys: ['disk.example/rack'], allocatable: { count: 3 } },
   ]);
   t.match(await node.get(nodeKind, 'node-1'), { metadata: { labels: { 'disk.example/rack': 'a' } } });
   t.match(node.calls.splice(0), [{ request: { pluginRegistered: true } }]);
@@ -266,7 +266,7 @@ t.test(
         },
       },
     ]);
-    t.strictSame(await node.inUse(), [uniqueVolumeName(id)]);
+    t.strictSame(await node.volumesInUse(), [uniqueVolumeName(volumeId)]);
     await node.setUp(podB);
     t.match(node.calls.splice(0).at(-1), { request: { readonly: true } });
 
@@ -287,12 +287,12 @@ t.test(
       node.runUntilDone(() => node.manager.tearDown('default/b')),
       /UnmountDevice failed .* code = Internal desc = busy/,
     );
-    t.strictSame(await node.inUse(), [uniqueVolumeName(id)]);
+    t.strictSame(await node.volumesInUse(), [uniqueVolumeName(volumeId)]);
     Object.assign(node.plugin, { nodeUnstageVolume });
     await node.restart();
     node.taken();
     await node.runUntilDone(() => node.manager.tearDown('default/b'));
-    t.strictSame([node.taken(), await node.inUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
+    t.strictSame([node.taken(), await node.volumesInUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
   },
 );
 
@@ -302,7 +302,7 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     tokenRequests: [{ audience: 'vault' }],
     requiresRepublish: true,
   });
-  const pod = await node.createPod('a', { csi: { driver: id.driver, nodePublishSecretRef: { name: 's' } } });
+  const pod = await node.createPod('a', { csi: { driver: volumeId.driver, nodePublishSecretRef: { name: 's' } } });
   node.taken();
   const path = await node.setUp(pod);
   const volumeContext = {
@@ -312,7 +312,7 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     { name: 'publish', request: { targetPath: path, secrets: { key: 'word' }, volumeContext } },
   ]);
   await node.setUp(pod);
-  t.strictSame([node.taken(), await node.inUse()], [['publish', 'publish'], undefined]);
+  t.strictSame([node.taken(), await node.volumesInUse()], [['publish', 'publish'], undefined]);
   await node.runUntilDone(() => node.world.disk.writeFileAtomic(`${path}/file`, ''));
   await t.rejects(
     node.runUntilDone(() => node.manager.tearDown('default/a')),

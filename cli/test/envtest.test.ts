@@ -34,7 +34,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     process.env.ENVTEST_PROGRAMS ?? assetsFolder,
   );
   t.teardown(stop);
-  const json = async (line: string, body?: object) => JSON.parse((await callApi(line, body)).text);
+  const requestJson = async (line: string, body?: object) => JSON.parse((await callApi(line, body)).text);
   await startEtcd();
   const firstApiserver = await startApiserver();
   await waitUntil('the namespace exists', async () => (await callApi(`GET ${corePath}`)).code === 200);
@@ -43,15 +43,15 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     '/apis/storage.k8s.io/v1/storageclasses',
     '/apis/node.k8s.io/v1/runtimeclasses',
   ])
-    t.strictSame((await json(`GET ${path}`)).items, [], path);
+    t.strictSame((await requestJson(`GET ${path}`)).items, [], path);
   t.notMatch((await callApi('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
-  const firstPod = await json(`POST ${corePath}/pods`, makePod('first', true));
+  const firstPod = await requestJson(`POST ${corePath}/pods`, makePod('first', true));
   t.match(firstPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
   t.equal(firstPod.spec.serviceAccountName, undefined);
-  const node = await json('POST /api/v1/nodes', objectNamed('bare'));
+  const node = await requestJson('POST /api/v1/nodes', objectNamed('bare'));
   t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
   await callApi(`POST ${corePath}/serviceaccounts`, objectNamed('operator'));
-  const { token } = (await json(`POST ${corePath}/serviceaccounts/operator/token`, { spec: {} })).status;
+  const { token } = (await requestJson(`POST ${corePath}/serviceaccounts/operator/token`, { spec: {} })).status;
   t.match(await callApi(`GET ${corePath}/pods`, undefined, token), { code: 403, text: 'default:operator' });
   t.equal((await callApi(`GET ${corePath}/pods`, undefined, 'wrong')).code, 401);
   const kubectl = spawnSync(
@@ -91,16 +91,16 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     '--service-node-port-range=20000-20000',
     `--token-auth-file=${directory}/tokens.csv`,
   ]);
-  t.strictSame(await json(`GET ${corePath}/pods/first`), firstPod, 'objects survive a restart');
+  t.strictSame(await requestJson(`GET ${corePath}/pods/first`), firstPod, 'objects survive a restart');
   t.equal((await callApi('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
-  const secondPod = await json(`POST ${corePath}/pods`, makePod('second'));
+  const secondPod = await requestJson(`POST ${corePath}/pods`, makePod('second'));
   t.ok(Number(secondPod.metadata.resourceVersion) > Number(firstPod.metadata.resourceVersion));
   t.match(secondPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
   t.match(await callApi(`POST ${corePath}/pods`, makePod('third', true)), {
     code: 422,
     text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',
   });
-  const service = await json(`POST ${corePath}/services`, {
+  const service = await requestJson(`POST ${corePath}/services`, {
     ...objectNamed('web'),
     spec: { type: 'NodePort', ports: [{ port: 80 }] },
   });
@@ -171,13 +171,13 @@ t.test('the etcd replacement exits when the test suite that started it is killed
 
 t.test('the command prefers an installed kubectl, and overwrites no other program', async (t) => {
   const bin = join(home, 'bin');
-  const installed = '#!/bin/sh\necho "installed $1"\n';
+  const fakeKubectl = '#!/bin/sh\necho "installed $1"\n';
   mkdirSync(bin);
-  writeFileSync(join(bin, 'kubectl'), installed, { mode: 0o755 });
+  writeFileSync(join(bin, 'kubectl'), fakeKubectl, { mode: 0o755 });
   const folder = runEnvtest({ PATH: `${assetsFolder}:${bin}` }).stdout.trimEnd();
   t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
   t.match(runEnvtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
-  t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), installed);
+  t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), fakeKubectl);
   t.match(runEnvtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
 });
 

@@ -13,7 +13,7 @@ import { simulatedHost } from './simulated-host.js';
 export type Files = Readonly<Record<string, string | readonly object[]>>;
 
 /** `id` is API-VERSION/KIND/NAME. */
-export function manifest(id: string, spec?: object, metadata: object = {}): KubeObject {
+export function makeManifest(id: string, spec?: object, metadata: object = {}): KubeObject {
   const [name = '', kind = '', ...version] = id.split('/').reverse();
   return { apiVersion: version.reverse().join('/'), kind, metadata: { name, ...metadata }, spec };
 }
@@ -27,8 +27,8 @@ export function tier(name: string, { port = 80, calls = '', service = {} } = {})
   const containers = [{ name, image: 'kubelab/app', env: [{ name: 'UPSTREAM', value: calls }] }];
   const template = { metadata: { labels }, spec: { containers } };
   return [
-    manifest(`apps/v1/Deployment/${name}`, { selector: { matchLabels: labels }, template }),
-    manifest(`v1/Service/${name}`, { selector: labels, ports: [{ port }], ...service }),
+    makeManifest(`apps/v1/Deployment/${name}`, { selector: { matchLabels: labels }, template }),
+    makeManifest(`v1/Service/${name}`, { selector: labels, ports: [{ port }], ...service }),
   ];
 }
 

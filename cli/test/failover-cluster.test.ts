@@ -88,15 +88,15 @@ t.test('nodes get the labels and the capacity that the workloads need', async (t
   // Concatenates each planned node's value for the label `key`, with `-` for a node that lacks the label.
   const nodeLabelValues = async (key: string, ...manifests: object[]) =>
     (await workersOf(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
-  const inPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
+  const workloadInPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
   t.equal(await nodeLabelValues(zone, workload(3, antiAffinity(zone))), 'abcd');
   t.equal(await nodeLabelValues(zone, workload(2, { affinity: { podAffinity: required([term(zone)]) } })), 'aaa');
   t.equal(
     await nodeLabelValues(zone, workload(2, { ...spread(zone), ...withNodeAffinity(zone, 'In', ['x', 'y']) })),
     'xyxy',
   );
-  t.equal(await nodeLabelValues('pool', inPool('a'), inPool('b'), workload(2)), 'aabb');
-  t.equal(await nodeLabelValues('pool', workload(1, withNodeAffinity('pool', 'DoesNotExist')), inPool('a')), '--aa');
+  t.equal(await nodeLabelValues('pool', workloadInPool('a'), workloadInPool('b'), workload(2)), 'aabb');
+  t.equal(await nodeLabelValues('pool', workload(1, withNodeAffinity('pool', 'DoesNotExist')), workloadInPool('a')), '--aa');
   t.equal(await nodeLabelValues('cores', workload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
   const containers = [{ name: 'web', resources: { requests: { cpu: 4 }, limits: { memory: '8Gi' } } }];
   t.strictSame((await workersOf(workload(1, { containers })))[0], { labels: {}, cpu: '8', memory: '16Gi' });

@@ -14,7 +14,7 @@ const rolloutPods = (seconds: number, code = 0) => [
   makePod('web-b'),
   makePod('web-c', '10.01 ready'),
 ];
-const listening = (timeMs: number, ...ports: number[]) => ({
+const socketSample = (timeMs: number, ...ports: number[]) => ({
   timeMs,
   listening: ports,
   connected: [],
@@ -106,7 +106,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       workloads: [workload('web', { readinessProbe: undefined })],
       pods: [
         makePod('web-a'),
-        makePod('web-c', '11 ready', { sockets: [listening(11_500), listening(15_500, 8080)] }),
+        makePod('web-c', '11 ready', { sockets: [socketSample(11_500), socketSample(15_500, 8080)] }),
       ],
       client: failsBetween(11, 14),
     },
@@ -217,7 +217,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...crashLoop,
       pods: [
-        makePod('web-a', '0 ready, 11 ready restarts=1', { sockets: [listening(0, 8080), listening(12_000)] }),
+        makePod('web-a', '0 ready, 11 ready restarts=1', { sockets: [socketSample(0, 8080), socketSample(12_000)] }),
       ],
     },
   ],

@@ -2,7 +2,7 @@
 // seconds: the fault starts at 10, and the case ends at 100.
 import type { Container } from '@kubelab/api';
 import { ClientLog } from '../src/features/failover/client/log.js';
-import { metricsOf } from '../src/features/failover/client/metrics.js';
+import { computeClientMetrics } from '../src/features/failover/client/metrics.js';
 import {
   type CaseResult,
   nodeFaults,
@@ -156,7 +156,7 @@ export function diagnoseFixture(scene: Scene): CaseResult {
     faults,
     failures: [rule],
     violations: [{ rule, text: rule }],
-    figures: metricsOf(log, faults, 100_000),
+    figures: computeClientMetrics(log, faults, 100_000),
   };
   return { ...result, causes: diagnose(result, lines, buildEvidence(scene)) };
 }

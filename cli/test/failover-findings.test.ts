@@ -88,16 +88,16 @@ t.test('a note is added if the client recovers, or starts failing, only after th
     { fromMs: 0, toMs: 4_000 },
     { fromMs: 2_000, toMs: 52_000 },
   ];
-  const note = (fromMs: number, firstErrorAtMs: number | undefined, toMs: number) =>
+  const noteForGap = (fromMs: number, firstErrorAtMs: number | undefined, toMs: number) =>
     healingNotes([{ fromMs, firstErrorAtMs, toMs, isDisturbed: true, isOpen: false }], {
       heldFaults,
       faults: [],
     }).join();
-  t.equal(note(0, 100, 30_000), '');
-  t.match(note(0, undefined, 53_000), /only after the fault was healed/);
-  t.match(note(51_700, 51_800, 51_900), /only after the fault was healed/);
-  t.match(note(51_950, 52_900, 56_000), /began after the target of the fault returned/);
-  t.match(note(56_000, undefined, 70_000), /began after the target of the fault returned/);
+  t.equal(noteForGap(0, 100, 30_000), '');
+  t.match(noteForGap(0, undefined, 53_000), /only after the fault was healed/);
+  t.match(noteForGap(51_700, 51_800, 51_900), /only after the fault was healed/);
+  t.match(noteForGap(51_950, 52_900, 56_000), /began after the target of the fault returned/);
+  t.match(noteForGap(56_000, undefined, 70_000), /began after the target of the fault returned/);
 });
 
 t.test('a fault on a pod outside the manifests is valid only if it affects the client', async (t) => {

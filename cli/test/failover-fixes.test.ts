@@ -31,13 +31,13 @@ const failedCases = [
  * A second problem, a TCP readiness probe that misses a hang, which appears only after the single replica is
  * fixed.
  */
-const masked = diagnoseFixture({
+const maskedFailure = diagnoseFixture({
   fault: 'freeze',
   rule: 'recovers',
   workloads: [web],
   client: failsBetween(10, 70, 'timeout', 2),
 });
-const passed = (id: string): CaseResult => ({ ...masked, id, verdict: 'passed', causes: undefined });
+const passed = (id: string): CaseResult => ({ ...maskedFailure, id, verdict: 'passed', causes: undefined });
 const reportOf = (fixes: Fixes): TestReport => ({
   format: 1,
   strict: true,
@@ -62,7 +62,7 @@ t.test(
       },
       runCase: async (id) => {
         calls.push(id);
-        return id === 'freeze' && hasTcpProbe ? masked : passed(id);
+        return id === 'freeze' && hasTcpProbe ? maskedFailure : passed(id);
       },
     });
     t.equal(calls.join(), '2 replicas,power-off,freeze,2 replicas,freeze,power-off');
@@ -78,7 +78,7 @@ t.test('a patch is verified only if all of its cases pass', async (t) => {
   t.match(markdownReport(reportOf(suggestFixes(manifests, failedCases))), '(not tested)');
   const partial = await tryFixes(manifests, failedCases, {
     ...passingCluster,
-    runCase: async (id) => (id === 'freeze' ? masked : passed(id)),
+    runCase: async (id) => (id === 'freeze' ? maskedFailure : passed(id)),
   });
   t.match(markdownReport(reportOf(partial)), '(not verified: only power-off passed)');
   const rejectedFixes = await tryFixes(manifests, failedCases, {

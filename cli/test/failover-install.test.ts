@@ -18,7 +18,7 @@ import { awaitSetup } from '../src/features/failover/install/setup-wait.js';
 import { Installation } from '../src/features/failover/run/installation.js';
 import type { Session } from '../src/features/failover/session.js';
 import { withImages } from '../src/features/images/image-access.js';
-import { createHost, manifest, tier } from './failover-applications.js';
+import { createHost, makeManifest, tier } from './failover-applications.js';
 import { simulatedHost } from './simulated-host.js';
 
 type Response = readonly [code: number, body: unknown];
@@ -48,8 +48,8 @@ async function inSession<T>(
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const stored = new Map<string, object>([
-    ['serviceaccounts/default', manifest('v1/ServiceAccount/default')],
-    ['namespaces/default', manifest('v1/Namespace/default')],
+    ['serviceaccounts/default', makeManifest('v1/ServiceAccount/default')],
+    ['namespaces/default', makeManifest('v1/Namespace/default')],
   ]);
   const events: string[] = [];
   const respond = (method: string, key: string, body: string): Response => {
@@ -105,19 +105,19 @@ function makeHookJob(name: string, when: string, weight: string, policy = ''): K
     'helm.sh/hook-weight': weight,
     'helm.sh/hook-delete-policy': policy,
   };
-  return manifest(`batch/v1/Job/${name}`, {}, { annotations });
+  return makeManifest(`batch/v1/Job/${name}`, {}, { annotations });
 }
 
 function podWith(status: object): object {
-  const pod = manifest('v1/Pod/web', { containers: [{ name: 'web', image: 'kubelab/app' }] });
+  const pod = makeManifest('v1/Pod/web', { containers: [{ name: 'web', image: 'kubelab/app' }] });
   return { ...pod, status: { containerStatuses: [{ name: 'web', restartCount: 0, ...status }] } };
 }
 
 t.test('hooks complete in the order of their weights, in every installation', (t) => {
   const manifests = [
-    manifest('v1/Service/web'),
-    manifest('v1/Secret/web'),
-    manifest('cert-manager.io/v1/Certificate/web'),
+    makeManifest('v1/Service/web'),
+    makeManifest('v1/Secret/web'),
+    makeManifest('cert-manager.io/v1/Certificate/web'),
     makeHookJob('seed', 'post-install', '-9'),
     makeHookJob('a', 'pre-upgrade, pre-install', '10', 'hook-succeeded'),
     makeHookJob('b', 'pre-install', '9'),
@@ -143,7 +143,7 @@ t.test('hooks complete in the order of their weights, in every installation', (t
 
 t.test('a hook that keeps failing stops the installation, with its log', (t) => {
   const setup: Setup = {
-    manifests: [manifest('v1/Service/web'), makeHookJob('migrate', 'pre-install', '0')],
+    manifests: [makeManifest('v1/Service/web'), makeHookJob('migrate', 'pre-install', '0')],
     pods: [podWith({ restartCount: 3, lastState: { terminated: { exitCode: 7 } } })],
   };
   return inSession(setup, async ({ session, stored }) => {
@@ -156,7 +156,7 @@ t.test('a hook that keeps failing stops the installation, with its log', (t) => 
 });
 
 t.test('unpacking does not count as setup time, and an invalid image stops the wait', async (t) => {
-  const outcome = (reason: string, message: string) =>
+  const waitOutcome = (reason: string, message: string) =>
     inSession(
       { manifests: tier('web'), pods: [podWith({ state: { waiting: { reason, message } } })] },
       ({ session }) => {
@@ -166,16 +166,16 @@ t.test('unpacking does not count as setup time, and an invalid image stops the w
         return awaitSetup(session, new TestImages(session), findObstacle).catch(messageOf);
       },
     );
-  t.equal(await outcome('ContainerCreating', 'Unpacking image "kubelab/app"'), undefined);
-  t.match(await outcome('ContainerCreating', ''), /did not become ready: pending/);
-  t.equal(await outcome('InvalidImageName', 'no such format'), 'no such format');
+  t.equal(await waitOutcome('ContainerCreating', 'Unpacking image "kubelab/app"'), undefined);
+  t.match(await waitOutcome('ContainerCreating', ''), /did not become ready: pending/);
+  t.equal(await waitOutcome('InvalidImageName', 'no such format'), 'no such format');
 });
 
 t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is raised by its usage', (t) => {
   const setup: Setup = {
     manifests: [
-      manifest('v1/ResourceQuota/a', { hard: { pods: 3, 'limits.cpu': 1, memory: '1Gi', services: 2 } }),
-      manifest('v1/LimitRange/a', { limits: [{ max: { cpu: '300m' }, min: { memory: '100Mi' } }] }),
+      makeManifest('v1/ResourceQuota/a', { hard: { pods: 3, 'limits.cpu': 1, memory: '1Gi', services: 2 } }),
+      makeManifest('v1/LimitRange/a', { limits: [{ max: { cpu: '300m' }, min: { memory: '100Mi' } }] }),
     ],
     intercept: (request, body) =>
       request === 'POST pods' && !body.includes('runAsNonRoot')
@@ -211,7 +211,7 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
   t.teardown(() => registry.close());
   registry.addImage('private', '1', [Buffer.from('layer')]);
   const auth = Buffer.from('me:secret').toString('base64');
-  registry.instead = ({ headers }, response) => {
+  registry.intercept = ({ headers }, response) => {
     if (headers.authorization === `Basic ${auth}`) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;
@@ -229,12 +229,12 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
   execFileSync('tar', ['cf', 'saved.tar', 'manifest.json', 'config.json'], { cwd: root });
   const containers = ['saved:1', 'built', 'public'].map((image) => ({ image }));
   const session = await inSession(
-    { manifests: [manifest('v1/Pod/a', { containers })] },
+    { manifests: [makeManifest('v1/Pod/a', { containers })] },
     async (fixture) => fixture.session,
   );
   const test = { ...session.test, images: [{ path: `${root}/saved.tar`, name: undefined }] };
   const images = new TestImages({ ...session, test, host: { ...host, root }, dataDirectory: `${root}/data` });
-  const loaded = async (): Promise<string[]> => {
+  const loadedImages = async (): Promise<string[]> => {
     const listing = await withImages(host, `${root}/data`, (store) => store.list());
     return listing.images
       .filter(({ source }) => source === 'file')
@@ -250,9 +250,9 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
   );
   const archiveImages = ['docker.io/library/saved:1', 'localhost/saved:1'];
   t.strictSame(
-    await loaded(),
+    await loadedImages(),
     [`${registry.host}/private:1`, 'docker.io/library/built:latest', ...archiveImages].sort(),
   );
   await images.remove();
-  t.strictSame(await loaded(), archiveImages);
+  t.strictSame(await loadedImages(), archiveImages);
 });

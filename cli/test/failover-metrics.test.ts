@@ -3,10 +3,10 @@
 // client read back.
 
 import t from 'tap';
-import { observationsOf } from '../src/features/failover/client/evidence.js';
-import { limitsFor, unmetLimits } from '../src/features/failover/client/limits.js';
+import { summarizeOperations } from '../src/features/failover/client/evidence.js';
+import { effectiveLimits, unmetLimits } from '../src/features/failover/client/limits.js';
 import { ClientLog } from '../src/features/failover/client/log.js';
-import { isHealthy, metricsOf, timelineOf } from '../src/features/failover/client/metrics.js';
+import { isHealthy, computeClientMetrics, timelineOf } from '../src/features/failover/client/metrics.js';
 import { excerptOf } from '../src/features/failover/client/output.js';
 import type { TestReport } from '../src/features/failover/contract.js';
 import { htmlReport } from '../src/features/failover/report/html.js';
@@ -19,7 +19,7 @@ const fault = { text: 'a fault', fromMs: 1_500, toMs: 6_000 };
 /**
  * Each line begins with its time in seconds. The log arrives byte by byte, with CRLF and no trailing newline.
  */
-function logOf(...lines: string[]): ClientLog {
+function buildLog(...lines: string[]): ClientLog {
   const stamped = lines.map((line) =>
     line.replace(/^\S+/, (seconds) => `${new Date(Number(seconds) * 1_000).toISOString()} kubelab`),
   );
@@ -30,7 +30,7 @@ function logOf(...lines: string[]): ClientLog {
 }
 
 t.test('all metrics are computed for a failover that loses one write', async (t) => {
-  const log = logOf(
+  const log = buildLog(
     '0 fail starting',
     '1 ok write=a ms=900',
     '2 ok write=ä ms=5',
@@ -40,7 +40,7 @@ t.test('all metrics are computed for a failover that loses one write', async (t)
     '8 read a',
     '8 read d',
   );
-  const metrics = metricsOf(log, [fault], 7_500);
+  const metrics = computeClientMetrics(log, [fault], 7_500);
   t.strictSame(metrics, {
     succeeded: 2,
     failed: 1,
@@ -62,53 +62,53 @@ t.test('all metrics are computed for a failover that loses one write', async (t)
     [],
   );
   t.equal(
-    unmetLimits(metrics, limitsFor(metrics, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }))
+    unmetLimits(metrics, effectiveLimits(metrics, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }))
       .length,
     5,
   );
 });
 
 t.test('a client that hangs has an outage until the end, and meets no limit', async (t) => {
-  const metrics = metricsOf(logOf('1 ok'), [fault], 61_000);
+  const metrics = computeClientMetrics(buildLog('1 ok'), [fault], 61_000);
   t.equal(metrics.outageMs, 60_000);
   t.equal(unmetLimits(metrics, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length, 4);
 });
 
 t.test('recovery time is measured separately for each fault', async (t) => {
-  const log = logOf('1 ok', '2 fail', '3 ok', '4 ok', '5 ok', '6 ok', '7 ok', '10 ok');
-  t.equal(metricsOf(log, [fault, { fromMs: 7_200, toMs: 8_000 }], 10_000).recoveryMs, 2_800);
+  const log = buildLog('1 ok', '2 fail', '3 ok', '4 ok', '5 ok', '6 ok', '7 ok', '10 ok');
+  t.equal(computeClientMetrics(log, [fault, { fromMs: 7_200, toMs: 8_000 }], 10_000).recoveryMs, 2_800);
 });
 
 t.test('lost writes are determined only from a read after the fault and after the last write', async (t) => {
-  const lost = (...lines: string[]) => metricsOf(logOf('1 ok write=a', ...lines), [fault], 9_000).lostWrites;
-  t.equal(lost(), null);
-  t.equal(lost('2 read a'), null);
-  t.equal(lost('7 read a', '8 ok write=b'), null);
-  t.equal(lost('2 read a', '8 ok write=b', '9 read b'), 1);
-  t.equal(lost('9 read'), 1);
+  const lostWritesOf = (...lines: string[]) => computeClientMetrics(buildLog('1 ok write=a', ...lines), [fault], 9_000).lostWrites;
+  t.equal(lostWritesOf(), null);
+  t.equal(lostWritesOf('2 read a'), null);
+  t.equal(lostWritesOf('7 read a', '8 ok write=b'), null);
+  t.equal(lostWritesOf('2 read a', '8 ok write=b', '9 read b'), 1);
+  t.equal(lostWritesOf('9 read'), 1);
 });
 
 t.test('only the final read is checked for lost writes, and it may span several lines', async (t) => {
-  const lost = (...lines: string[]) =>
-    metricsOf(logOf('1 ok write=a', '1 ok write=b', '1 ok write=c', ...lines), [fault], 9_000).lostWrites;
-  t.equal(lost('7 read a b c', '7 read'), 3);
-  t.equal(lost('7 read a b c', '7 read c b'), 1);
-  t.equal(lost('7 read a b', '7 read c', '8 read'), 3);
-  t.equal(lost('7 read a b', '7 read c', '7 read a', '7 read b'), 1);
-  t.equal(lost('7 read a b', '8 read a c'), 1);
-  t.equal(lost('2 read a b c', '8 read a b c'), 0, 'a read during the fault is replaced');
-  t.equal(lost('7 read a', '7 read', '8 read b c', '8 read'), 0, 'empty pages');
-  t.equal(lost('7 read a', '7 read b', '7 read a', '7 read c', '7 read c'), 0, 'redelivered messages');
+  const lostWritesOf = (...lines: string[]) =>
+    computeClientMetrics(buildLog('1 ok write=a', '1 ok write=b', '1 ok write=c', ...lines), [fault], 9_000).lostWrites;
+  t.equal(lostWritesOf('7 read a b c', '7 read'), 3);
+  t.equal(lostWritesOf('7 read a b c', '7 read c b'), 1);
+  t.equal(lostWritesOf('7 read a b', '7 read c', '8 read'), 3);
+  t.equal(lostWritesOf('7 read a b', '7 read c', '7 read a', '7 read b'), 1);
+  t.equal(lostWritesOf('7 read a b', '8 read a c'), 1);
+  t.equal(lostWritesOf('2 read a b c', '8 read a b c'), 0, 'a read during the fault is replaced');
+  t.equal(lostWritesOf('7 read a', '7 read', '8 read b c', '8 read'), 0, 'empty pages');
+  t.equal(lostWritesOf('7 read a', '7 read b', '7 read a', '7 read c', '7 read c'), 0, 'redelivered messages');
 });
 
 t.test('duplicated, refused and unwritten values are counted', async (t) => {
   const writes = ['1 fail write=a', '1 ok write=a', '2 fail write=refused', '3 unknown write=maybe'];
-  const notes = (...lines: string[]) =>
-    unexpectedValueNotes(metricsOf(logOf(...writes, ...lines), [fault], 9_000));
-  t.strictSame(notes('8 read a a a maybe refused phantom'), [
+  const notesFor = (...lines: string[]) =>
+    unexpectedValueNotes(computeClientMetrics(buildLog(...writes, ...lines), [fault], 9_000));
+  t.strictSame(notesFor('8 read a a a maybe refused phantom'), [
     'The final read has unexpected values: 2 duplicated, 1 whose write had failed, 1 that the client never wrote.',
   ]);
-  t.strictSame(notes('4 unknown timeout', '8 read a maybe unnamed'), []);
+  t.strictSame(notesFor('4 unknown timeout', '8 read a maybe unnamed'), []);
 });
 
 t.test('an error line with ANSI codes is counted, and one with a log prefix is rejected', async (t) => {
@@ -139,8 +139,8 @@ t.test('an error line with ANSI codes is counted, and one with a log prefix is r
 });
 
 t.test('a stall adds nothing to the number of failed operations', async (t) => {
-  const { operations } = logOf('0.5 ok', '2.2 fail', '4.4 fail', '6.5 ok');
-  const observations = observationsOf(operations, { fromMs: 0, toMs: 6_500 }, { service: 'a/b' });
+  const { operations } = buildLog('0.5 ok', '2.2 fail', '4.4 fail', '6.5 ok');
+  const observations = summarizeOperations(operations, { fromMs: 0, toMs: 6_500 }, { service: 'a/b' });
   t.equal(
     observations.reduce((sum, { failed, stalled = 0 }) => sum + failed - stalled, 0),
     2,
@@ -148,7 +148,7 @@ t.test('a stall adds nothing to the number of failed operations', async (t) => {
 });
 
 t.test('a client is healthy only if its last three seconds were successful', async (t) => {
-  const { operations } = logOf('0 fail', '1 ok', '2 ok', '3 ok', '4 ok');
+  const { operations } = buildLog('0 fail', '1 ok', '2 ok', '3 ok', '4 ok');
   t.equal(isHealthy(operations, { fromMs: 0, toMs: 4_100 }), true);
   t.equal(isHealthy(operations, { fromMs: 2_000, toMs: 4_100 }), false);
   t.equal(isHealthy(operations, { fromMs: 0, toMs: 6_000 }), false);
@@ -158,7 +158,7 @@ t.test('a client is healthy only if its last three seconds were successful', asy
 
 t.test('malformed or oversized client output is reported as a defect of the log', async (t) => {
   for (const line of ['failed', 'ok wrote=b', 'ok write=', 'ok write=a', 'ok ms=fast', 'ok ms=']) {
-    t.match(logOf('1 ok write=a', `2 ${line}`).defect, /^line 2 /, line);
+    t.match(buildLog('1 ok write=a', `2 ${line}`).defect, /^line 2 /, line);
   }
   const log = new ClientLog();
   log.append(new Uint8Array(21 * 2 ** 20));
@@ -169,8 +169,8 @@ t.test('malformed or oversized client output is reported as a defect of the log'
 });
 
 t.test('a stall is recorded as a failure in each second that it overlaps', async (t) => {
-  const observations = observationsOf(
-    logOf('0.5 ok', '2.5 ok', '3.5 ok').operations,
+  const observations = summarizeOperations(
+    buildLog('0.5 ok', '2.5 ok', '3.5 ok').operations,
     { fromMs: 0, toMs: 3_500 },
     { service: 'a/b' },
   );
@@ -192,7 +192,7 @@ t.test('a stall is recorded as a failure in each second that it overlaps', async
 
 t.test("the client's output is escaped in HTML and XML", async (t) => {
   const text = '"><script>]]>\u0001\uffff';
-  const log = logOf('1 ok ms=1', `2 fail ${text}`, '7 ok');
+  const log = buildLog('1 ok ms=1', `2 fail ${text}`, '7 ok');
   const textFields = {
     failures: [text],
     notes: [text],
@@ -200,7 +200,7 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
     rerun: text,
     faults: [{ ...fault, text }],
   };
-  const measured = { figures: metricsOf(log, [fault], 7_000), timeline: timelineOf(log.operations, 7_000) };
+  const measurements = { figures: computeClientMetrics(log, [fault], 7_000), timeline: timelineOf(log.operations, 7_000) };
   const report: TestReport = {
     format: 1,
     strict: false,
@@ -220,7 +220,7 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
         limits: {},
         incidents: [],
         ...textFields,
-        ...measured,
+        ...measurements,
       },
     ],
   };
@@ -238,8 +238,8 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
 
 t.test('the strict rules reject lost, refused and unwritten values, but allow duplicates', async (t) => {
   const violatedRules = (...reads: string[]) => {
-    const log = logOf('1 ok write=a', '2 fail write=b', '3 unknown write=c', ...reads);
-    return judgeData(metricsOf(log, [fault], 99_000), { limits: {}, allowsErrors: true }).map(
+    const log = buildLog('1 ok write=a', '2 fail write=b', '3 unknown write=c', ...reads);
+    return judgeData(computeClientMetrics(log, [fault], 99_000), { limits: {}, allowsErrors: true }).map(
       ({ rule }) => rule,
     );
   };

@@ -9,7 +9,7 @@ import { readFailoverTest } from '../src/features/failover/file/read.js';
 import { probeObstacle } from '../src/features/failover/install/probe-check.js';
 import { createRenderer } from '../src/features/failover/install/renderer.js';
 import { requireKnownKinds } from '../src/features/failover/install/unknown-kinds.js';
-import { toYamlDocuments, type Files, createHost, manifest, tier } from './failover-applications.js';
+import { toYamlDocuments, type Files, createHost, makeManifest, tier } from './failover-applications.js';
 
 /**
  * A three-tier application in which web calls api, and api calls db. Each tier is a Deployment followed by
@@ -21,7 +21,7 @@ const shop = [
   ...tier('web', { calls: 'http://api/' }),
 ];
 const backend = { service: { name: 'api', port: { number: 80 } } };
-const ingress = manifest('networking.k8s.io/v1/Ingress/shop', {
+const ingress = makeManifest('networking.k8s.io/v1/Ingress/shop', {
   rules: [{ host: 'shop.example.com', http: { paths: [{ path: '/v1', backend }] } }],
 });
 const scriptPrinting = (text: string): string => `#!/bin/sh\necho "$*" >>calls\nprintf %s '${text}'`;
@@ -35,7 +35,7 @@ async function planAndReadTest(t: Test, files: Files, flags: AppFlags = {}) {
 }
 
 t.test('the plan of a repository lists the entry point first, and ignores unrelated files', async (t) => {
-  const patch = manifest('apps/v1/Deployment/web', { replicas: 2 });
+  const patch = makeManifest('apps/v1/Deployment/web', { replicas: 2 });
   const { plan } = await planAndReadTest(t, {
     'k8s/front.yaml': shop.slice(4),
     'k8s/api.yaml': shop.slice(2, 4),
@@ -43,11 +43,11 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
     'k8s/data/db.yml': shop.slice(0, 2),
     'k8s/data/patch.yaml': [patch],
     'mkdocs.yml': 'emoji: !!python/name:emoji',
-    'skaffold.yaml': [manifest('skaffold/v4/Config/shop')],
+    'skaffold.yaml': [makeManifest('skaffold/v4/Config/shop')],
     'node_modules/a/a.yaml': tier('a'),
     'out/report.json': '{}',
     'out/junit.xml': '',
-    'out/fixes/budget.yaml': [manifest('policy/v1/PodDisruptionBudget/web')],
+    'out/fixes/budget.yaml': [makeManifest('policy/v1/PodDisruptionBudget/web')],
   });
   t.strictSame(plan, {
     title: 'web',
@@ -62,7 +62,7 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
 
 t.test("the probe's address and protocol are derived from the manifests and --entry", async (t) => {
   const webhook = {
-    ...manifest('admissionregistration.k8s.io/v1/MutatingWebhookConfiguration/a'),
+    ...makeManifest('admissionregistration.k8s.io/v1/MutatingWebhookConfiguration/a'),
     webhooks: [{ clientConfig: { service: { name: 'injector' } } }],
   };
   const headlessSpec = {
@@ -117,7 +117,7 @@ t.test('an error names the flag or the file to change', async (t) => {
 
 t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {
   const makeHookJob = (when: string) =>
-    manifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': when } });
+    makeManifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': when } });
   const objects = [...shop, makeHookJob('pre-install'), { ...makeHookJob('pre-upgrade'), unknown: 1 }];
   const files = {
     'chart/Chart.yaml': 'name: My_Shop',
@@ -154,10 +154,10 @@ t.test('kubectl builds only the kustomizations that the built-in kustomize rejec
 });
 
 t.test('an unknown custom kind can be skipped, but a removed built-in API version is an error', async (t) => {
-  const testWith = async (id: string) => (await planAndReadTest(t, { 'a.yaml': [...shop, manifest(id)] })).test;
-  const monitored = await testWith('monitoring.coreos.com/v1/ServiceMonitor/web');
-  t.doesNotThrow(() => requireKnownKinds(monitored));
-  t.throws(() => requireKnownKinds({ ...monitored, skipsUnknownKinds: false }), /add its CRD to manifests/);
+  const testWith = async (id: string) => (await planAndReadTest(t, { 'a.yaml': [...shop, makeManifest(id)] })).test;
+  const testWithMonitor = await testWith('monitoring.coreos.com/v1/ServiceMonitor/web');
+  t.doesNotThrow(() => requireKnownKinds(testWithMonitor));
+  t.throws(() => requireKnownKinds({ ...testWithMonitor, skipsUnknownKinds: false }), /add its CRD to manifests/);
   await t.rejects(
     testWith('policy/v1beta1/PodDisruptionBudget/web').then(requireKnownKinds),
     /use policy\/v1$/,
@@ -167,7 +167,7 @@ t.test('an unknown custom kind can be skipped, but a removed built-in API versio
 t.test('NetworkPolicies for the probe are added only if existing policies would block it', async (t) => {
   const addedPolicies = async (spec: object) => {
     const { test } = await planAndReadTest(t, {
-      'a.yaml': [...shop, manifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],
+      'a.yaml': [...shop, makeManifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],
     });
     return test.objects.slice(shop.length + 1).map(({ metadata }) => metadata.name);
   };

@@ -14,14 +14,14 @@ const requestCount = 10;
 const webServer = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
 const tcpEchoServer = () => createServer((socket) => socket.pipe(socket));
 /** Responds with status 409 and echoes the request's method, host, token header and body. */
-const mirror = () =>
+const httpEchoServer = () =>
   httpServer((request, response) => {
     response
       .writeHead(409)
       .write(`${request.method} ${request.headers.host?.split(':')[0]} ${request.headers.token} `);
     request.pipe(response);
   });
-const order = { via: 'localhost', method: 'DELETE', headers: { token: 't' }, body: 'é' };
+const customRequest = { via: 'localhost', method: 'DELETE', headers: { token: 't' }, body: 'é' };
 
 /** Each case has the protocol, the server, the probe's options, and the line that the probe must print. */
 const cases: readonly (readonly [string, Server, object, string])[] = [
@@ -29,7 +29,7 @@ const cases: readonly (readonly [string, Server, object, string])[] = [
   ['http', webServer(200), { keepAlive: true, response: 'ell' }, 'ok'],
   ['http', webServer(503), {}, 'fail status 503'],
   ['http', webServer(200), { response: 'bye' }, 'fail unexpected response'],
-  ['http', mirror(), { ...order, statuses: [409], response: 'DELETE shop.invalid t é' }, 'ok'],
+  ['http', httpEchoServer(), { ...customRequest, statuses: [409], response: 'DELETE shop.invalid t é' }, 'ok'],
   ['http', webServer(200), { statuses: [201] }, 'fail status 200'],
   ['tcp', tcpEchoServer(), {}, 'ok'],
   ['tcp', tcpEchoServer(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],
@@ -52,9 +52,9 @@ for (const [protocol, server, options, expectedLine] of cases) {
       lines.push(line.replace(/ ms=[\d.]+/, ''));
       // With keepAlive, continue until a connection has been reused. On a busy machine, the first requests
       // overlap and so cannot share one.
-      const isEnough =
+      const hasEnoughLines =
         lines.length >= (keepsAlive && sockets.length >= lines.length ? 50 * requestCount : requestCount);
-      if (isEnough && !child.killed) child.kill('SIGTERM');
+      if (hasEnoughLines && !child.killed) child.kill('SIGTERM');
     });
     t.strictSame(await once(child, 'close'), [0, null]);
     t.strictSame([...new Set(lines)], [`kubelab ${expectedLine}`]);

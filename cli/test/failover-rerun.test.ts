@@ -14,7 +14,7 @@ import { selfTestRecordOf } from '../src/features/machine/containers.js';
 import { computeFingerprint } from '../src/features/machine/fingerprint.adapter.js';
 import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 import { createHost } from './failover-applications.js';
-import { inSession } from './failover-session.js';
+import { withFakeSession } from './failover-session.js';
 
 t.test('a new cluster reuses successful self-tests, and an unusable cache is only a warning', async (t) => {
   const plain = createHost(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
@@ -31,11 +31,11 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
       selfTestRecordOf(dataDirectory).path,
       computeFingerprint(host, dataDirectory),
     ] as const;
-    const inherited = await readOutcomes(...cacheFileArgs);
+    const cachedOutcomes = await readOutcomes(...cacheFileArgs);
     await writeOutcomes(...cacheFileArgs, new Map(Object.entries({ crun: 'failed', runc: '' })));
     await cache.saveSelfTests();
     await cache.close();
-    return [...inherited.keys()];
+    return [...cachedOutcomes.keys()];
   };
   t.strictSame([await startAndListInherited(), await startAndListInherited()], [[], ['runc']]);
   writeFileSync(`${parent}/supervisor/assets/a`, 'an upgrade');
@@ -60,7 +60,7 @@ t.test('image archives are loaded before the cluster exists', async (t) => {
   const manifest = JSON.stringify([{ Config: 'config.json', Layers: [] }]);
   const host = createHost(t, { 'manifest.json': manifest, 'config.json': '{}' });
   execFileSync('tar', ['cf', 'saved.tar', 'manifest.json', 'config.json'], { cwd: host.resolvePath('.') });
-  const session = await inSession({ objects: [] }, async (opened) => opened);
+  const session = await withFakeSession({ objects: [] }, async (opened) => opened);
   const images = [{ path: host.resolvePath('saved.tar'), name: 'shop:1' }];
   const test = { ...session.test, client: undefined, images };
   await new ImagePreparation({ ...session, host, test, dataDirectory: host.resolvePath('data') }).start();
@@ -69,7 +69,7 @@ t.test('image archives are loaded before the cluster exists', async (t) => {
 
 t.test('the report waits for history-0 only while records may be missing', async (t) => {
   const waitedMs = (faultAgeMs: number, ...states: IncidentState[]) =>
-    inSession({ objects: [] }, async (session) => {
+    withFakeSession({ objects: [] }, async (session) => {
       const { clock } = session.host.world;
       const toMs = clock.nowMs();
       const readIncidents = async () => ({ incidents: states.map((state) => ({ state })), atMs: clock.nowMs() });

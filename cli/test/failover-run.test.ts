@@ -6,12 +6,12 @@ import t from 'tap';
 import { findService } from '../src/features/failover/client/evidence.js';
 import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
-import { inSession, labels, makeObject, makePod, runCase, shop } from './failover-session.js';
+import { withFakeSession, labels, makeObject, makePod, runCase, shop } from './failover-session.js';
 
 const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
 t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
-  inSession({ objects: shop() }, async (session) => {
+  withFakeSession({ objects: shop() }, async (session) => {
     const [firstCase] = session.test.cases.filter((testCase) => testCase.name !== 'steps');
     t.equal(firstCase && (await new Targets(session, firstCase).chooseNext())?.metadata.name, 'web-0');
   }),
@@ -65,7 +65,7 @@ t.test("a headless Service is chosen as the client's Service only if no other on
     const objects = clusterIps.map((clusterIP, index) =>
       makeObject(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
     );
-    return (await inSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod)))
+    return (await withFakeSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod)))
       ?.service;
   };
   t.equal(await chosenService('None', '10.0.0.1'), 'default/s1');
@@ -74,24 +74,24 @@ t.test("a headless Service is chosen as the client's Service only if no other on
 });
 
 t.test('a setup Job counts as successful only if its completion was observed', async (t) => {
-  const outcome = (...objects: KubeObject[]) =>
-    inSession({ objects: [makeObject('Job/slow'), ...objects] }, async (session, writes) => {
+  const jobOutcome = (...objects: KubeObject[]) =>
+    withFakeSession({ objects: [makeObject('Job/slow'), ...objects] }, async (session, writes) => {
       const jobs = new SetupJobs(session);
       jobs.track(makeObject('Job/slow'));
       t.strictSame(jobs.track(makeObject('Job/migrate', { spec: { ttlSecondsAfterFinished: 0 } })).spec, {});
-      const result = await jobs.obstacle().catch((error: Error) => error.message);
+      const result = await jobs.findObstacle().catch((error: Error) => error.message);
       await jobs.restoreTtls();
       t.match(writes.join(), 'migrate {"spec":{"ttlSecondsAfterFinished":0}}');
       return result;
     });
   const conditions = [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }];
   t.equal(
-    await outcome(makeObject('Job/migrate', { status: { conditions } })),
+    await jobOutcome(makeObject('Job/migrate', { status: { conditions } })),
     'Job migrate failed: BackoffLimitExceeded',
   );
-  t.equal(await outcome(), 'Job migrate was deleted, so its result is unknown');
+  t.equal(await jobOutcome(), 'Job migrate was deleted, so its result is unknown');
   t.equal(
-    await outcome(makeObject('Job/migrate', { status: { completionTime: 'now' } })),
+    await jobOutcome(makeObject('Job/migrate', { status: { completionTime: 'now' } })),
     'Job slow: it has not completed',
   );
 });

@@ -129,7 +129,7 @@ async function startEngine(server: WireContext, client: WireContext, setup: Setu
  * Runs `work` with a fake session. `writes` collects all API requests other than GET. Every eviction is
  * refused, as if by a PodDisruptionBudget.
  */
-export async function inSession<T>(
+export async function withFakeSession<T>(
   setup: Setup,
   work: (session: Session, writes: string[]) => Promise<T>,
 ): Promise<T> {
@@ -157,7 +157,7 @@ export async function inSession<T>(
   };
   let output = '';
   let tick = 0;
-  async function* log() {
+  async function* streamClientLog() {
     for (; startMs + tick * 100 <= world.clock.nowMs(); tick += 1)
       output += `${new Date(startMs + tick * 100).toISOString()} kubelab ${lineAt(tick)}\n`;
     yield { trace: undefined, bytes: Buffer.from(output) };
@@ -168,7 +168,7 @@ export async function inSession<T>(
       const [code, response] = respond(method, path);
       return { code, headers: {}, body: Buffer.from(JSON.stringify(response)) };
     },
-    stream: async () => Object.assign(log(), { code: 200, headers: {}, cancel: () => {} }),
+    stream: async () => Object.assign(streamClientLog(), { code: 200, headers: {}, cancel: () => {} }),
     close: async () => {},
   });
   const text = testYaml.includes('workload:') ? testYaml : `workload: deployment/web\ntimeout: 10s\n${testYaml}`;
@@ -194,7 +194,7 @@ export async function inSession<T>(
 }
 
 export function runCase(setup: Setup) {
-  return inSession(setup, async (session, writes) => {
+  return withFakeSession(setup, async (session, writes) => {
     const [firstCase] = session.test.cases;
     if (firstCase === undefined) throw new Error('expected a case');
     return { ...(await new CaseRun(session, firstCase).run()), writes };

@@ -2,7 +2,7 @@
 // fault.
 import t from 'tap';
 import { cellsOf } from '../src/features/failover/report/summary.js';
-import { type Injection, inSession, labels, makeObject, readyStatus, runCase } from './failover-session.js';
+import { type Injection, withFakeSession, labels, makeObject, readyStatus, runCase } from './failover-session.js';
 
 /** The latest fault, at one moment. Times are in seconds. */
 interface FaultState {
@@ -15,8 +15,8 @@ interface FaultState {
 interface ApplicationModel {
   readonly kind?: 'DaemonSet' | 'StatefulSet';
   /** Every second operation fails while this function returns true. */
-  readonly failsWhen?: (moment: FaultState) => boolean;
-  readonly restartsAgain?: (moment: FaultState) => boolean;
+  readonly failsWhen?: (state: FaultState) => boolean;
+  readonly restartsAgain?: (state: FaultState) => boolean;
   readonly container?: object;
   readonly nodes?: number;
   readonly leaseHolder?: string;
@@ -48,11 +48,11 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
       status: Object.fromEntries(statusFields.map((name) => [name, 3])),
     }),
     ...Array.from({ length: nodes }, (_, index) => {
-      const isLost = isTrueAt(
+      const isNotReady = isTrueAt(
         ({ target, isActive, ageSeconds }) => target === `node-${index}` && isActive && ageSeconds > 50,
         tick,
       );
-      return makeObject(`Node/node-${index}`, { status: isLost ? {} : readyStatus });
+      return makeObject(`Node/node-${index}`, { status: isNotReady ? {} : readyStatus });
     }),
     ...[0, 1, 2].map((index) => {
       const hasCrashed = fault === 'crash' && injections.some(({ target }) => target.endsWith(`db-${index}`));
@@ -212,6 +212,6 @@ t.test(
 t.test('a pod fault gets one case per workload, and a node fault one case for all workloads', async (t) => {
   const testYaml =
     'workload: [deploy/web, sts/data/db]\nclient: { image: app }\nsuite: { faults: [crash, drain] }';
-  const ids = await inSession({ objects: [], testYaml }, async ({ test }) => test.cases.map(({ id }) => id));
+  const ids = await withFakeSession({ objects: [], testYaml }, async ({ test }) => test.cases.map(({ id }) => id));
   t.strictSame(ids, ['crash.web', 'crash.db', 'drain']);
 });

@@ -53,6 +53,6 @@ t.test('a failed setup does not show the summary of an earlier run', async (t) =
 });
 
 t.test('invalid inputs start no test', async (t) => {
-  const invalid: Record<string, string>[] = [{}, { app: 'a', 'try-fixes': 'yes' }, { app: 'a', report: '' }];
-  for (const inputs of invalid) t.match(runStep(t, inputs, ':'), { status: 2, lines: [/^::error::/] });
+  const invalidInputs: Record<string, string>[] = [{}, { app: 'a', 'try-fixes': 'yes' }, { app: 'a', report: '' }];
+  for (const inputs of invalidInputs) t.match(runStep(t, inputs, ':'), { status: 2, lines: [/^::error::/] });
 });

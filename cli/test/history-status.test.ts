@@ -6,11 +6,11 @@ import t from 'tap';
 import { formatHistoryStatus } from '../src/actions/history/history-status.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
-const noon = Date.UTC(2026, 0, 1, 12);
+const noonMs = Date.UTC(2026, 0, 1, 12);
 const healthyStatus: HistoryStatus = {
   ageMaxMs: 8 * 3_600_000,
   parts: [
-    { name: 'logs', bytes: 3 * 2 ** 19, bytesMax: 512 * 2 ** 20, oldestMs: noon },
+    { name: 'logs', bytes: 3 * 2 ** 19, bytesMax: 512 * 2 ** 20, oldestMs: noonMs },
     { name: 'gaps', bytes: 0, bytesMax: 16 * 1024 },
   ],
   gaps: [],
@@ -30,9 +30,9 @@ t.test('the table shows the size, limit and oldest record of each kind of stored
 
 t.test('drops are summed per source, and unreachable components and a full disk are shown', async (t) => {
   const gaps = [
-    { source: 'default/flood/main', lane: 'logs', count: 700, timeMs: noon },
-    { source: 'node-1', lane: 'spans', count: 3, timeMs: noon + 1_000 },
-    { source: 'default/flood/main', lane: 'logs', count: 50, timeMs: noon + 2_000 },
+    { source: 'default/flood/main', lane: 'logs', count: 700, timeMs: noonMs },
+    { source: 'node-1', lane: 'spans', count: 3, timeMs: noonMs + 1_000 },
+    { source: 'default/flood/main', lane: 'logs', count: 50, timeMs: noonMs + 2_000 },
   ];
   const status = { ...healthyStatus, gaps, unreached: ['node-2', 'kube-proxy-2'], problem: 'no space left' };
   t.strictSame(formatHistoryStatus(terminal, status).slice(-7), [

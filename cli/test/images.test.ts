@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { imageService } from '@kubelab/kubelet';
+import { createImageService } from '@kubelab/kubelet';
 import { loadTls } from '@kubelab/pki/files';
 import { ImageStore, manageImages, proxySettings } from '@kubelab/registry';
 import { MockRegistry, manifestType } from '@kubelab/registry/mock';
@@ -15,7 +15,7 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 
-const main = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
+const cliPath = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-cli-images-'));
 const dataDirectory = join(directory, 'data');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
@@ -31,9 +31,9 @@ t.afterEach(() => {
 });
 
 /** Runs a command asynchronously, because the test's registry runs in this process. */
-function kubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
+function runKubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
   const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory, ...extraEnv };
-  const child = spawn(process.execPath, [main, '--data', dataDirectory, ...args], {
+  const child = spawn(process.execPath, [cliPath, '--data', dataDirectory, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -43,16 +43,16 @@ function kubelab(...args: readonly string[]): Promise<{ code: number | null; tex
 }
 
 t.test('the images command needs a cluster whose pods are containers', async (t) => {
-  t.match(await kubelab('images'), {
+  t.match(await runKubelab('images'), {
     code: 1,
     text: /there is no cluster in\s\S+;\sstart one with 'npm start'/,
   });
   writeFixture('data/cluster.json', { port: 6443, nodes: 1 });
-  t.match(await kubelab('images'), { code: 1, text: /host processes.*--runtime namespace/ });
+  t.match(await runKubelab('images'), { code: 1, text: /host processes.*--runtime namespace/ });
 });
 
 t.test('show, move and empty the image cache', async (t) => {
-  const show = async () => JSON.parse((await kubelab('images', '--cache', '-o', 'json')).text);
+  const show = async () => JSON.parse((await runKubelab('images', '--cache', '-o', 'json')).text);
   t.match(await show(), {
     directory: `${directory}/.cache/kubelab/images`,
     sizeBytes: 0,
@@ -60,31 +60,31 @@ t.test('show, move and empty the image cache', async (t) => {
   });
   extraEnv = { KUBELAB_IMAGE_CACHE: `${directory}/ci`, KUBELAB_IMAGE_CACHE_SIZE: '1Gi' };
   writeFixture('ci/layers-1/downloaded/ab/size', String(3 * 2 ** 20));
-  t.match((await kubelab('image', 'ls', '--cache')).text, /\/ci +3 MiB +0 MiB +3 MiB +1024 MiB\n$/);
-  t.match(await kubelab('image', 'rm'), { code: 2, text: /missing required argument/ });
-  t.match(await kubelab('image', 'rm', '--cache'), { code: 0, text: /Emptied/ });
+  t.match((await runKubelab('image', 'ls', '--cache')).text, /\/ci +3 MiB +0 MiB +3 MiB +1024 MiB\n$/);
+  t.match(await runKubelab('image', 'rm'), { code: 2, text: /missing required argument/ });
+  t.match(await runKubelab('image', 'rm', '--cache'), { code: 0, text: /Emptied/ });
   t.strictSame(readdirSync(`${directory}/ci/layers-1/downloaded`), []);
   extraEnv = { KUBELAB_IMAGE_CACHE_SIZE: 'much' };
-  t.match(await kubelab('images', '--cache'), { code: 2, text: /must be a size/ });
+  t.match(await runKubelab('images', '--cache'), { code: 2, text: /must be a size/ });
   extraEnv = { HOME: `${directory}/missing` };
-  t.match(await kubelab('images', '--cache'), { code: 1, text: /cache is off/ });
+  t.match(await runKubelab('images', '--cache'), { code: 1, text: /cache is off/ });
 });
 
 t.test('load, list and remove an image', async (t) => {
   writeFixture('data/cluster.json', { port: 6443, nodes: 1, runtime: 'namespace' });
-  t.match(await kubelab('images'), { code: 0, text: /there are no images yet/ });
+  t.match(await runKubelab('images'), { code: 0, text: /there are no images yet/ });
   writeFixture('saved/config', '{}');
   writeFixture('saved/layer.tar', 'x'.repeat(2_000_000));
   writeFixture('saved/manifest.json', [{ Config: 'config', RepoTags: ['web:dev'], Layers: ['layer.tar'] }]);
-  t.match(await kubelab('image', 'load', join(directory, 'saved')), {
+  t.match(await runKubelab('image', 'load', join(directory, 'saved')), {
     code: 0,
     text: 'Loaded image: web:dev\n',
   });
-  t.match((await kubelab('images')).text, /^REPOSITORY +TAG .*\nweb +dev +[0-9a-f]{12} +2\.0 MB +file\n$/);
-  t.match(await kubelab('image', 'rm', 'web:dev', 'other'), { code: 1, text: /no such image: other/ });
-  t.match(await kubelab('image', 'rm', 'web:dev'), { code: 0, text: 'Removed image: web:dev' });
+  t.match((await runKubelab('images')).text, /^REPOSITORY +TAG .*\nweb +dev +[0-9a-f]{12} +2\.0 MB +file\n$/);
+  t.match(await runKubelab('image', 'rm', 'web:dev', 'other'), { code: 1, text: /no such image: other/ });
+  t.match(await runKubelab('image', 'rm', 'web:dev'), { code: 0, text: 'Removed image: web:dev' });
   t.strictSame(readdirSync(join(dataDirectory, 'images/blobs/sha256')), []);
-  t.match(await kubelab('image', 'load', 'web:dev'), {
+  t.match(await runKubelab('image', 'load', 'web:dev'), {
     code: 1,
     text: /there is no file 'web:dev'; .* docker save web:dev \| kubelab image load -/,
   });
@@ -95,16 +95,16 @@ t.test('pull with the credentials of docker login', async (t) => {
   t.teardown(() => registry.close());
   registry.addImage('team/app', '2', [randomBytes(100)]);
   const auth = Buffer.from('me:secret').toString('base64');
-  registry.instead = ({ headers }, response) => {
+  registry.intercept = ({ headers }, response) => {
     if (headers.authorization === `Basic ${auth}`) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;
   };
   const imageName = `${registry.host}/team/app:2`;
-  t.match(await kubelab('image', 'pull', imageName), { code: 1, text: /pull access denied/ });
+  t.match(await runKubelab('image', 'pull', imageName), { code: 1, text: /pull access denied/ });
   writeFixture('.docker/config.json', { auths: { [registry.host]: { auth } } });
-  t.match(await kubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}` });
-  t.match(JSON.parse((await kubelab('images', '-o', 'json')).text), {
+  t.match(await runKubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}` });
+  t.match(JSON.parse((await runKubelab('images', '-o', 'json')).text), {
     images: [{ name: imageName, manifest: { mediaType: manifestType } }],
     pulls: { length: 0 },
   });
@@ -117,16 +117,16 @@ t.test('pull with the credentials of docker login', async (t) => {
     { credsStore: 'absent', credHelpers: { [registry.host]: 'mine' } },
   ]) {
     writeFixture('.docker/config.json', config);
-    t.strictSame(await kubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}\n` });
+    t.strictSame(await runKubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}\n` });
   }
   writeFixture('.docker/config.json', { credsStore: 'absent' });
-  t.match(await kubelab('image', 'pull', imageName), {
+  t.match(await runKubelab('image', 'pull', imageName), {
     code: 1,
     text: /warning: docker-credential-absent, .* returned no credentials: .*ENOENT.*pull access denied/s,
   });
-  t.match(await kubelab('image', 'pull', 'Web'), { code: 1, text: /must be lowercase/ });
+  t.match(await runKubelab('image', 'pull', 'Web'), { code: 1, text: /must be lowercase/ });
   writeFixture('.docker/config.json', `{"auths": {"r.io": {"auth": ${auth}"}}}`);
-  t.match(await kubelab('image', 'pull', imageName), {
+  t.match(await runKubelab('image', 'pull', imageName), {
     code: 1,
     text: `kubelab: ${directory}/.docker/config.json is not valid JSON; 'docker login' needs it, too\n`,
   });
@@ -134,17 +134,17 @@ t.test('pull with the credentials of docker login', async (t) => {
 
 t.test('in a Compose cluster, the image commands go through a kubelet', async (t) => {
   const world = createRealWorld({ host: 'test' });
-  const [containerDirectory, out] = [join(directory, 'state'), join(directory, 'out')];
-  mkdirSync(out);
+  const [containerDirectory, hostDirectory] = [join(directory, 'state'), join(directory, 'out')];
+  mkdirSync(hostDirectory);
   const setUp = (port: number) =>
-    kubelab(
+    runKubelab(
       `--data=${containerDirectory}`,
       'set-up-containers',
       '--net=172.30.64',
       '--port=6443',
       '--nodes=1',
       '--runtime=namespace',
-      `--kubeconfig=${out}/kubeconfig`,
+      `--kubeconfig=${hostDirectory}/kubeconfig`,
       '--folder=out',
       `--published=6545=${port}`,
     );
@@ -166,11 +166,11 @@ t.test('in a Compose cluster, the image commands go through a kubelet', async (t
       certFile: `${pki}/node-1.crt`,
       keyFile: `${pki}/node-1.key`,
     }),
-    services: [imageService(images), { unary: { 'debug.status': (request) => request } }],
+    services: [createImageService(images), { unary: { 'debug.status': (request) => request } }],
   });
   t.teardown(() => server.close());
   await setUp(server.address.port);
-  const runFromHost = (...args: readonly string[]) => kubelab(`--data=${out}`, ...args);
+  const runFromHost = (...args: readonly string[]) => runKubelab(`--data=${hostDirectory}`, ...args);
   writeFixture('large/config.json', '{}');
   writeFixture('large/layer.tar', 'x'.repeat(20_000_000));
   writeFixture('large/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] }]);

@@ -3,7 +3,7 @@ import t from 'tap';
 import { IncidentUpdates } from '../src/actions/compose/incident-news.js';
 
 t.test('each change of an incident is reported once', async (t) => {
-  const news = new IncidentUpdates();
+  const updates = new IncidentUpdates();
   const incident: IncidentSummary = {
     id: 1,
     title: 'dns-0 ended',
@@ -14,7 +14,7 @@ t.test('each change of an incident is reported once', async (t) => {
     subjects: [],
     stepCount: 1,
   };
-  const linesAfter = (change: Partial<IncidentSummary>) => news.linesOf({ ...incident, ...change });
+  const linesAfter = (change: Partial<IncidentSummary>) => updates.takeNewLines({ ...incident, ...change });
   t.strictSame(linesAfter({}), ['Incident 1: dns-0 ended']);
   t.strictSame(linesAfter({ id: 2 }), ['Incident 2: dns-0 ended']);
   t.strictSame(linesAfter({ remedies: ['Down for 900 ms: start it.'] }), [

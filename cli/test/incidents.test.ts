@@ -17,7 +17,7 @@ import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, waitForIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
 import { incidentEntries } from '../src/features/incidents/recorded-incidents.js';
-import { lastExitMs, recoveryFromIncident, recoveryFromStatus } from '../src/features/incidents/recovery.js';
+import { queryLastExitAtMs, recoveryFromIncident, recoveryFromStatus } from '../src/features/incidents/recovery.js';
 
 const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 const victim = 'component/etcd-raft-2';
@@ -33,7 +33,7 @@ type StepRow = readonly [
   cause?: number,
 ];
 
-function incidentOf(lines: readonly StepRow[], fields: Partial<Incident> = {}): Incident {
+function makeIncident(lines: readonly StepRow[], fields: Partial<Incident> = {}): Incident {
   const steps = lines.map(([atMs, instance, kind, subject, text, cause], index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
@@ -60,7 +60,7 @@ function incidentOf(lines: readonly StepRow[], fields: Partial<Incident> = {}): 
 }
 
 /** The etcd leader is killed, another member is elected, and the killed member becomes ready again. */
-const kill: readonly StepRow[] = [
+const leaderKillSteps: readonly StepRow[] = [
   [0, 'supervisor', 'command.given', 'command/kill', 'kills etcd-raft-2'],
   [10, 'etcd-raft-2', 'component.ended', victim, 'ends', 1],
   [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2],
@@ -75,7 +75,7 @@ function mockHistory(getIncidents: () => readonly Incident[]): QueryHistory {
 }
 
 t.test('an incident report shows times, actors, causes, waits and inferences', async (t) => {
-  const incident = incidentOf(kill, { state: 'recovered', open: ['node-1 is down'], omitted: 1 });
+  const incident = makeIncident(leaderKillSteps, { state: 'recovered', open: ['node-1 is down'], omitted: 1 });
   const rows = timelineRows(incident, { all: false });
   t.strictSame(rowLines(terminal, incident, rows), [
     '*   1   +0.000 s  supervisor            kills etcd-raft-2',
@@ -111,16 +111,16 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
 t.test('--follow shows each step once, even a late step, and survives a history-0 restart', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const ongoing = { state: 'ongoing', recoveredMs: undefined } as const;
-  const late: StepRow = [5, 'etcd-raft-0', 'raft.leaderLost', victim, 'loses its leader', 1];
+  const ongoingFields = { state: 'ongoing', recoveredMs: undefined } as const;
+  const lateStep: StepRow = [5, 'etcd-raft-0', 'raft.leaderLost', victim, 'loses its leader', 1];
   const correctedStep: StepRow = [5, 'etcd-raft-2', 'component.ended', victim, 'ends', 1];
   const electionStep: StepRow = [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2];
   const query = mockHistory(() => {
     const nowMs = world.clock.monotonicMs();
     if (nowMs < 1_000) return [];
-    if (nowMs < 2_000) return [incidentOf(kill.slice(0, 2), ongoing)];
+    if (nowMs < 2_000) return [makeIncident(leaderKillSteps.slice(0, 2), ongoingFields)];
     if (nowMs < 3_000) throw new NoHistoryError('history-0 does not answer');
-    return [incidentOf([...kill.slice(0, 1), late, correctedStep, electionStep])];
+    return [makeIncident([...leaderKillSteps.slice(0, 1), lateStep, correctedStep, electionStep])];
   });
   const shownSteps: string[] = [];
   const host = { world, terminal };
@@ -137,53 +137,53 @@ t.test('--follow shows each step once, even a late step, and survives a history-
 t.test(
   'the report of `kubelab kill` has the times of the incident, and not those of an earlier kill',
   async (t) => {
-    let currentIncident = incidentOf(kill);
+    let currentIncident = makeIncident(leaderKillSteps);
     const queryHistory = mockHistory(() => [currentIncident]);
     let elapsedMs = 0;
-    const observe = (previousExitAtMs: number) =>
+    const readRecovery = (previousExitAtMs: number) =>
       recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', previousExitAtMs, elapsedMs: () => elapsedMs })();
-    t.strictSame(await observe(0), {
+    t.strictSame(await readRecovery(0), {
       succession: 'etcd-raft-0 leads after 0.09 s',
       restartLine: 'etcd-raft-2 was started again and is ready after 1.5 s',
       source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
     });
-    const earlierMs = await lastExitMs(queryHistory, 'etcd-raft-2');
-    t.strictSame(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
+    const earlierMs = await queryLastExitAtMs(queryHistory, 'etcd-raft-2');
+    t.strictSame(await readRecovery(earlierMs), { source: 'history-0 has not recorded the kill yet' });
     elapsedMs = 6_000;
-    await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
-    currentIncident = incidentOf([
-      ...kill,
+    await t.rejects(readRecovery(earlierMs), { message: 'history-0 has not recorded the kill' });
+    currentIncident = makeIncident([
+      ...leaderKillSteps,
       [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
       [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
     ]);
-    t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', restartLine: undefined });
+    t.match(await readRecovery(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', restartLine: undefined });
     currentIncident = { ...currentIncident, isStale: true };
-    await t.rejects(observe(earlierMs), { message: 'history-0 cannot store new steps' });
+    await t.rejects(readRecovery(earlierMs), { message: 'history-0 cannot store new steps' });
   },
 );
 
 t.test('without history-0, the report of `kubelab kill` gives upper bounds for the times', async (t) => {
   const status = (name: string, role: string, pid: number) =>
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
-  const killed = status('scheduler-0', 'active', 1);
-  let components = [killed, status('scheduler-1', 'standby', 2)];
-  const observe = recoveryFromStatus({ status: async () => ({ components }) }, killed, () => 700);
-  t.match(await observe(), {
+  const killedScheduler = status('scheduler-0', 'active', 1);
+  let components = [killedScheduler, status('scheduler-1', 'standby', 2)];
+  const readRecovery = recoveryFromStatus({ status: async () => ({ components }) }, killedScheduler, () => 700);
+  t.match(await readRecovery(), {
     succession: undefined,
     restartLine: undefined,
     source: /^these times come from polling/,
   });
   components.push({ ...status('history-0', '', 4), kind: 'history' });
-  t.match(await observe(), { source: /history-0 could not report/ });
+  t.match(await readRecovery(), { source: /history-0 could not report/ });
   components = [status('scheduler-0', 'standby', 3), status('scheduler-1', 'active', 2)];
-  t.match(await observe(), {
+  t.match(await readRecovery(), {
     succession: 'scheduler-1 is active after at most 0.7 s',
     restartLine: /ready after at most/,
   });
 });
 
 t.test('`kubelab chaos report` describes a kill if the kill came after the last fault', async (t) => {
-  const queryHistory = mockHistory(() => [incidentOf(kill)]);
+  const queryHistory = mockHistory(() => [makeIncident(leaderKillSteps)]);
   const report = await latestKillReport(queryHistory, startMs - 1);
   t.match(report, {
     faultId: null,
@@ -197,7 +197,7 @@ t.test('`kubelab chaos report` describes a kill if the kill came after the last 
     /^kill etcd-raft-2 \(.*2026-03-0.*\n.*90 ms\netcd-raft-0 leads after 0.09 s/,
   );
   t.equal(await latestKillReport(queryHistory, startMs + 1), undefined, 'the fault is later');
-  const faultIncident = incidentOf([
+  const faultIncident = makeIncident([
     [0, 'chaos-0', 'fault.injected', 'fault/f1', 'injects fault f1'],
     [5, 'supervisor', 'command.given', 'command/kill', 'kills etcd-raft-2', 1],
   ]);
@@ -214,7 +214,7 @@ t.test('`kubelab chaos report` describes a kill if the kill came after the last 
 t.test('a recording includes the kill and the main steps of its incident', async (t) => {
   t.match(
     await incidentEntries(
-      mockHistory(() => [incidentOf(kill)]),
+      mockHistory(() => [makeIncident(leaderKillSteps)]),
       startMs - 100,
     ),
     [

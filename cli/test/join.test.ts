@@ -80,15 +80,15 @@ t.test('a new node gets routes to the pods of all other nodes', async (t) => {
   ]);
 });
 
-const inNamespace = (script: string) =>
+const runInNetworkNamespace = (script: string) =>
   spawnSync('unshare', ['--net', 'bash', '-ec', script], { encoding: 'utf8' });
-const canFilter = inNamespace('iptables -S; nft list tables').status === 0;
+const canFilter = runInNetworkNamespace('iptables -S; nft list tables').status === 0;
 
 t.test('a new node never sends packets for pod or Service IPs to its default route', async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const send =
     'for to in 10.96.0.10 10.97.0.5 10.244.2.7; do echo >/dev/udp/$to/9 || :; done; nft list table ip test';
-  const { stdout, stderr } = inNamespace(`ip link set lo up; ip link add out up type bridge
+  const { stdout, stderr } = runInNetworkNamespace(`ip link set lo up; ip link add out up type bridge
     ip addr add 192.0.2.1/24 dev out; ip route add default dev out
     nft 'table ip test { chain out { type filter hook postrouting priority 0; oif out udp dport 9 counter drop; }; }'
     ${send}
@@ -103,19 +103,19 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
 
 t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
-  const { router, firstMachine: joined, secondMachine: machine, leaving } = await twoMachines(t);
+  const { router, firstMachine: joinedNode, secondMachine: machine, countLeaks } = await twoMachines(t);
   countIcmpErrors(router);
   machine.run(sysctlsOf('docker-compose.yml'));
   const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
   const commands = networkCommands(containerJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
-  joined.run(`nft() { false; }; ${commands}`);
-  t.equal(leaving('10.244.2.6'), 1, 'without nftables, the node still gets its routes');
-  joined.run(commands);
-  t.equal(leaving('10.244.2.7'), 0);
-  joined.run(
+  joinedNode.run(`nft() { false; }; ${commands}`);
+  t.equal(countLeaks('10.244.2.6'), 1, 'without nftables, the node still gets its routes');
+  joinedNode.run(commands);
+  t.equal(countLeaks('10.244.2.7'), 0);
+  joinedNode.run(
     'ip addr add 10.244.128.5 dev lo; ip route replace 10.244.2.0/24 via 192.0.2.2 src 10.244.128.5',
   );
-  t.equal(leaving('10.244.2.8'), 0, "no ICMP error addressed to the new node's pod leaves the cluster");
+  t.equal(countLeaks('10.244.2.8'), 0, "no ICMP error addressed to the new node's pod leaves the cluster");
   machine.run(`'${blockRangesScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
-  t.equal(leaving('10.244.2.9'), 1, 'a machine that has started forwards the packets');
+  t.equal(countLeaks('10.244.2.9'), 1, 'a machine that has started forwards the packets');
 });

@@ -21,15 +21,15 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
   const parseConfig = (yaml: string) => parse(yaml, { merge: true }) ?? {};
   const originalConfig = parseConfig(text);
   const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => originalConfig[key] ?? []);
-  const merged = addContext(text, entry);
-  assertSame(parseConfig(merged), {
+  const mergedText = addContext(text, entry);
+  assertSame(parseConfig(mergedText), {
     ...originalConfig,
     clusters: [...clusters, { name, cluster: entry.cluster }],
     users: [...users, { name, user: entry.user }],
     contexts: [...contexts, { name, context: { cluster: name, user: name } }],
     'current-context': name,
   });
-  const restoredText = withoutContext(merged);
+  const restoredText = withoutContext(mergedText);
   assertSame(parseConfig(restoredText), {
     ...originalConfig,
     clusters,

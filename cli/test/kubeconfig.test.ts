@@ -38,11 +38,11 @@ extensions: [{name: mine, extension: 7}]
 `;
 
 t.test('the context is added, selected and removed again', async (t) => {
-  const merged = addContext(userKubeconfig, entry);
-  t.equal(currentContext(merged), 'kubelab');
-  t.match(merged, /# work.*name: prod # careful.*extension: 7/s);
-  t.equal(addContext(merged, entry), merged, 'adding the context again changes nothing');
-  const removed = removeContext(merged, { name: 'kubelab', authority: undefined, previous: 'prod' });
+  const mergedText = addContext(userKubeconfig, entry);
+  t.equal(currentContext(mergedText), 'kubelab');
+  t.match(mergedText, /# work.*name: prod # careful.*extension: 7/s);
+  t.equal(addContext(mergedText, entry), mergedText, 'adding the context again changes nothing');
+  const removed = removeContext(mergedText, { name: 'kubelab', authority: undefined, previous: 'prod' });
   t.strictSame(parseYaml(removed ?? ''), parseYaml(userKubeconfig));
   t.equal(
     removeContext(userKubeconfig, { name: 'kubelab', authority: undefined, previous: undefined }),
@@ -73,23 +73,23 @@ t.test("the kubeconfig is changed under kubectl's lock file, and keeps its mode 
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubeconfig-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const world = createRealWorld({ host: 'test' });
-  const [real, link] = [join(directory, 'real'), join(directory, 'config')];
+  const [real, linkPath] = [join(directory, 'real'), join(directory, 'config')];
   writeFileSync(real, userKubeconfig);
   chmodSync(real, 0o640);
-  symlinkSync(real, link);
-  await changeKubeconfig(world, link, { change: (text) => addContext(text, entry), backup: true });
+  symlinkSync(real, linkPath);
+  await changeKubeconfig(world, linkPath, { change: (text) => addContext(text, entry), backup: true });
   t.equal(currentContext(readFileSync(real, 'utf8')), 'kubelab');
-  t.ok(lstatSync(link).isSymbolicLink());
+  t.ok(lstatSync(linkPath).isSymbolicLink());
   t.equal(statSync(real).mode & 0o777, 0o640);
   t.equal(readFileSync(`${real}.before-kubelab`, 'utf8'), userKubeconfig);
   const originalText = readFileSync(real, 'utf8');
   await t.rejects(
-    changeKubeconfig(world, link, { change: () => addContext('a: [', entry), backup: true }),
+    changeKubeconfig(world, linkPath, { change: () => addContext('a: [', entry), backup: true }),
     /was not changed: .*not valid YAML/,
   );
-  writeFileSync(`${link}.lock`, '');
+  writeFileSync(`${linkPath}.lock`, '');
   await t.rejects(
-    changeKubeconfig(world, link, { change: () => 'x', backup: true }),
+    changeKubeconfig(world, linkPath, { change: () => 'x', backup: true }),
     /another program is changing this kubeconfig/,
   );
   t.equal(readFileSync(real, 'utf8'), originalText);

@@ -10,13 +10,13 @@ const permissive = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC',
 
 t.test('the bundled programs include the licences of all their npm dependencies', async (t) => {
   const text = readRepoFile(`dist/${licenseFile}`);
-  const maps = readdirSync(repoPath('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
+  const sourceMaps = readdirSync(repoPath('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
     /\.[cm]js\.map$/.test(name),
   );
-  t.ok(maps.length > 10);
+  t.ok(sourceMaps.length > 10);
   const bundledPackages = new Set<string>();
   // Source maps list the files that were really bundled, independent of how the licences were collected.
-  for (const name of maps) {
+  for (const name of sourceMaps) {
     const { sources } = JSON.parse(readRepoFile(`dist/${name}`));
     for (const source of sources) {
       const [, folder] = /^(?:\.\.\/)+(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(source) ?? [];

@@ -17,9 +17,9 @@ setTimeout(() => {}, 100);`;
 t.test('a program caches its compiled code for the next start', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const main = join(folder, 'main.cjs');
-  const cachePath = `${main}.cache`;
-  writeFileSync(main, program);
+  const mainPath = join(folder, 'main.cjs');
+  const cachePath = `${mainPath}.cache`;
+  writeFileSync(mainPath, program);
   const quick = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
   // Patch the loader to print `cachedDataRejected`: `undefined` without a cache, `false` if V8 used the
   // cache, and `true` if V8 rejected it.
@@ -29,7 +29,7 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   );
   writeFileSync(join(folder, 'load-program.cjs'), reporting);
   const runProgram = (...flags: string[]) => {
-    const script = `require('${folder}/load-program.cjs'); require('${main}');`;
+    const script = `require('${folder}/load-program.cjs'); require('${mainPath}');`;
     const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8' });
     t.equal(stderr, '');
     const [rejected, location] = stdout.split('\n');
@@ -58,10 +58,10 @@ t.test('a running program loads its other files after a new build has deleted th
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'program'));
   writeFileSync(join(folder, 'load-program.cjs'), readFileSync(source));
-  const main = `exports.name = 'main';
+  const mainSource = `exports.name = 'main';
 require('node:fs').rmSync(__dirname, { recursive: true });
 console.log(require('./later.cjs').text, require('./later.cjs') === require('./later.cjs'));`;
-  writeFileSync(join(folder, 'program/main.cjs'), main);
+  writeFileSync(join(folder, 'program/main.cjs'), mainSource);
   writeFileSync(join(folder, 'program/later.cjs'), "exports.text = 'after ' + require('./main.cjs').name;");
   const script = `require('${folder}/load-program.cjs'); require('${folder}/program/main.cjs');`;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' });

@@ -110,9 +110,9 @@ t.test('several pages of lines are printed in order, with each gap in its place'
   t.strictSame(await run({}, { tail: 7 }), [...'efghijk']);
   addGap(2);
   addGap(9);
-  const lost = (count: number) => `-- ${count} lines of node-1 were lost`;
-  t.strictSame(await run({}), [...'ab', lost(2), ...'cdefghi', lost(9), ...'jk']);
-  t.strictSame(await run({}, { tail: 4 }), [...'hi', lost(9), ...'jk']);
+  const lostNotice = (count: number) => `-- ${count} lines of node-1 were lost`;
+  t.strictSame(await run({}), [...'ab', lostNotice(2), ...'cdefghi', lostNotice(9), ...'jk']);
+  t.strictSame(await run({}, { tail: 4 }), [...'hi', lostNotice(9), ...'jk']);
   t.strictSame(await run({}, { tail: 0 }), []);
 });
 

@@ -13,7 +13,7 @@ import { findWorkingRuntime, type MachineChecks } from '../src/features/machine/
 import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 
 interface MachineProblems {
-  readonly network?: string;
+  readonly networkProblem?: string;
   /** The placements for which the privileges are missing. */
   readonly rights?: Partial<Record<Placement, string>>;
   /** The error message of each runtime that fails. */
@@ -21,13 +21,13 @@ interface MachineProblems {
 }
 
 /** Returns the result of the search on a machine with these problems, and the attempts that it made. */
-async function search({ network, rights = {}, runtimes = {} }: MachineProblems, fixedPlacement?: Placement) {
+async function search({ networkProblem, rights = {}, runtimes = {} }: MachineProblems, fixedPlacement?: Placement) {
   const attempts: string[] = [];
   const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
   const machine: MachineChecks = {
     ociRuntimes: ['crun', 'runc', 'built-in'],
     advice: 'try this',
-    missingForNetwork: () => listOf(network),
+    missingForNetwork: () => listOf(networkProblem),
     missingPrivileges: (placement) => listOf(rights[placement]),
     selfTest: async ({ placement, ociRuntime }) => {
       attempts.push(`${placement} ${ociRuntime}`);
@@ -56,7 +56,7 @@ t.test('the first runtime that starts a container is chosen', async (t) => {
 });
 
 t.test('root gets containers wherever an ordinary user would', async (t) => {
-  t.match(await search({ network: 'forwarding' }), {
+  t.match(await search({ networkProblem: 'forwarding' }), {
     placement: 'namespaces',
     missingForMachine: ['forwarding'],
   });
@@ -71,7 +71,7 @@ t.test('root gets containers wherever an ordinary user would', async (t) => {
 });
 
 t.test('an existing cluster keeps its placement', async (t) => {
-  t.strictSame(await search({ network: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
+  t.strictSame(await search({ networkProblem: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
   t.strictSame((await search({}, 'namespaces')).attempts, ['namespaces crun']);
   const [root, user, runtime] = [{ uid: 0 }, { uid: 1000 }, 'namespace'];
   t.equal(placementOf(root, { runtime }), 'machine', 'earlier releases stored no placement');
@@ -111,14 +111,14 @@ t.test('doctor gives advice for each failed check', async (t) => {
     terminalProblem: 'exit code 127',
     singleId: 'install newuidmap',
     cpuLimitsRequirement: 'you have a group',
-    noWayOut: '',
+    outboundProblem: '',
     translatesAddresses: false,
     missingForIpv6: ['IPv6'],
   };
   const [containersFinding, ...otherFindings] = findingsOf({
     containers,
     usesProcessRuntime: true,
-    lowPorts: false,
+    canUseLowPorts: false,
     kubectl: undefined,
   });
   t.match(containersFinding, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });

@@ -39,7 +39,7 @@ async function readStates(records: ChangeRecord[], etcdRevisions?: readonly (rea
     read: async (revision = 0) => kvs.findLast(({ modRevision }) => modRevision <= revision),
   };
   const currentEntry = etcdRevisions === null ? null : kvs.at(-1);
-  return statesOf({ kept: { records, hasOlder: false }, currentEntry, store });
+  return statesOf({ recordedRevisions: { records, hasOlder: false }, currentEntry, store });
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>

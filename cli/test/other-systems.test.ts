@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
 const url = (path: string) => new URL(path, import.meta.url).href;
-const main = fileURLToPath(url('../../../dist/kubelab.mjs'));
+const cliPath = fileURLToPath(url('../../../dist/kubelab.mjs'));
 
 /** Runs Node.js with the simulated limitations of macOS or Windows. */
 function runOn(system: 'darwin' | 'win32', ...args: readonly string[]) {
@@ -55,7 +55,7 @@ t.test(
     ] as const) {
       const { status, stderr } = runOn(
         system,
-        main,
+        cliPath,
         '--data',
         `${directory}/data`,
         'up',

@@ -1,4 +1,4 @@
-import { nodeNames } from '@kubelab/kubelet';
+import { nodeResourceNames } from '@kubelab/kubelet';
 import { type ClusterOptions, defaultPort } from '@kubelab/supervisor/cluster';
 import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
@@ -17,7 +17,7 @@ const cluster: ClusterOptions = {
  * A World in which `ip addr` lists these interfaces, each with an address in the cluster's pod CIDR.
  * kubelab's bridges are named `kl-...`.
  */
-function machineWith(devices: readonly string[]): World {
+function worldWithInterfaces(devices: readonly string[]): World {
   const lines = devices.map(
     (name, index) => `${index + 7}: ${name}    inet 10.64.${index + 1}.1/32 scope global ${name}`,
   );
@@ -33,10 +33,10 @@ function machineWith(devices: readonly string[]): World {
 }
 
 t.test('a cluster does not start if another kubelab cluster already uses its pod CIDR', async (t) => {
-  const bridge = nodeNames('/data/node-2').bridge;
-  await requireUnusedPodRange(machineWith([]), cluster);
-  await requireUnusedPodRange(machineWith([bridge, 'cni0']), cluster);
-  await t.rejects(requireUnusedPodRange(machineWith([bridge, 'kl-00000001']), cluster), {
+  const bridge = nodeResourceNames('/data/node-2').bridge;
+  await requireUnusedPodRange(worldWithInterfaces([]), cluster);
+  await requireUnusedPodRange(worldWithInterfaces([bridge, 'cni0']), cluster);
+  await t.rejects(requireUnusedPodRange(worldWithInterfaces([bridge, 'kl-00000001']), cluster), {
     message:
       /^another cluster .* \(10\.64\.0\.0\/16\)\. To avoid this, choose another port, for example --port 7443$/,
   });

@@ -3,7 +3,7 @@
 
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
-import { beginChange, completePhase, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
+import { beginChange, completePhase, instanceNames, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
 import { reconfigureMethods } from '@kubelab/supervisor/service';
 import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -28,15 +28,15 @@ const phasesOf = ({ own = {} }: ClusterOptions) =>
     .sort();
 
 t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
-  const { cluster: leaving } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
-  const smaller = completePhase(leaving, 'node-1');
+  const { cluster: duringRemoval } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
+  const smaller = completePhase(duringRemoval, 'node-1');
   t.strictSame(
-    [smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own],
+    [smaller.nodes, instanceNames(smaller, 'kube-proxy'), smaller.own],
     [1, ['kube-proxy-2'], undefined],
   );
   t.strictSame(beginChange(smaller, parseAddition('node')).names, ['node-1']);
-  t.strictSame(beginChange(leaving, parseAddition('node')).names, ['node-3']);
-  t.throws(() => beginChange(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
+  t.strictSame(beginChange(duringRemoval, parseAddition('node')).names, ['node-3']);
+  t.throws(() => beginChange(duringRemoval, { action: 'remove', name: 'node-2', force: true }), /the last node/);
 });
 
 t.test(
@@ -106,7 +106,7 @@ t.test('system:masters may change the topology, but kubelab:operators (chaos-0) 
 
 t.test('an omitted kind can be added back', async (t) => {
   const cluster = withoutKinds(baseCluster, ['kube-proxy', 'scheduler']);
-  t.strictSame([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
+  t.strictSame([instanceNames(cluster, 'kube-proxy'), instanceNames(cluster, 'scheduler')], [[], []]);
   t.strictSame(beginChange(cluster, parseAddition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
   t.strictSame(beginChange(cluster, parseAddition('scheduler')).names, ['scheduler-0']);
   t.throws(() => withoutKinds(baseCluster, ['apiserver']), /omitted, not 'apiserver'/);
@@ -143,7 +143,7 @@ nodes: [{cpu: 2}, {zone: no, labels: {gpu: yes}}, ~]
 without: [dns]
 schedulerConfig: s.yaml`);
   const cluster = withConfig(baseCluster, config, false);
-  t.strictSame([cluster.members, cluster.nodes, namesIn(cluster, 'dns')], [5, 3, []]);
+  t.strictSame([cluster.members, cluster.nodes, instanceNames(cluster, 'dns')], [5, 3, []]);
   t.strictSame(cluster.own, {
     'node-1': { cpu: '2' },
     'node-2': { labels: { gpu: 'yes', 'topology.kubernetes.io/zone': 'no' }, phase: 'joining' },
@@ -155,7 +155,7 @@ schedulerConfig: s.yaml`);
 t.test('in an existing cluster, --config marks etcd members and nodes as joining or leaving', async (t) => {
   const grownCluster = withConfig(withoutKinds(baseCluster, ['dns']), parseConfig('members: 5\nnodes: 1'), true);
   t.strictSame(phasesOf(grownCluster), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
-  t.strictSame([grownCluster.own?.['etcd-raft-0'], namesIn(grownCluster, 'dns').length], [{ joins: true }, 2]);
+  t.strictSame([grownCluster.own?.['etcd-raft-0'], instanceNames(grownCluster, 'dns').length], [{ joins: true }, 2]);
   t.strictSame(withConfig(grownCluster, parseConfig('members: 5\nnodes: 1'), true), grownCluster);
   const shrunk = withConfig(baseCluster, parseConfig('members: 1'), true);
   t.strictSame(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);

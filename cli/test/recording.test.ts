@@ -17,7 +17,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-recording-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 const startedAtMs = Date.UTC(2026, 0, 1, 12);
 
-const message = (t: number, from: string, to: string, kind: string): RecordingEntry => ({
+const messageEntry = (t: number, from: string, to: string, kind: string): RecordingEntry => ({
   t,
   message: {
     timeMs: startedAtMs + t,
@@ -30,7 +30,7 @@ const message = (t: number, from: string, to: string, kind: string): RecordingEn
     trace: undefined,
   },
 });
-const member = (t: number, role: string): RecordingEntry => ({
+const raftEntry = (t: number, role: string): RecordingEntry => ({
   t,
   raft: [
     {
@@ -47,12 +47,12 @@ const member = (t: number, role: string): RecordingEntry => ({
   ],
 });
 const entries: readonly RecordingEntry[] = [
-  member(0, 'follower'),
-  message(10, 'etcd-raft-0', 'etcd-raft-1', 'AppendEntries'),
-  message(20, 'apiserver-0', 'etcd-raft-1', 'store.txn'),
-  member(25, 'follower'),
+  raftEntry(0, 'follower'),
+  messageEntry(10, 'etcd-raft-0', 'etcd-raft-1', 'AppendEntries'),
+  messageEntry(20, 'apiserver-0', 'etcd-raft-1', 'store.txn'),
+  raftEntry(25, 'follower'),
   { t: 30, note: 'something happens' },
-  member(40, 'leader'),
+  raftEntry(40, 'leader'),
 ];
 
 async function writeRecording(name: string): Promise<string> {

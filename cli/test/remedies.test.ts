@@ -11,7 +11,7 @@ type StatusOverrides = Readonly<Record<string, Partial<ComponentStatus>>>;
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const componentNames = [...members, 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const recreate = 'docker compose up -d --no-deps --force-recreate';
-const lost = { state: 'starting', role: 'lost' } as const;
+const dataLost = { state: 'starting', role: 'lost' } as const;
 
 /**
  * Returns the statuses of all components. Those named in `overrides` default to stopped, and the rest are
@@ -66,13 +66,13 @@ t.test('paused containers and unfinished changes get separate lines of advice', 
 });
 
 t.test('the remedy for lost data depends on the quorum', async (t) => {
-  t.strictSame(remedies({ 'etcd-raft-1': lost }), [
+  t.strictSame(remedies({ 'etcd-raft-1': dataLost }), [
     "etcd-raft-1 has lost its data; run 'kubelab replace etcd-raft-1'",
   ]);
-  t.strictSame(remedies({ 'etcd-raft-1': lost, 'etcd-raft-2': {} }), [
+  t.strictSame(remedies({ 'etcd-raft-1': dataLost, 'etcd-raft-2': {} }), [
     "etcd-raft-1 has lost its data; once the other members are back, run 'kubelab replace etcd-raft-1'",
   ]);
-  t.match(remedies({ 'etcd-raft-1': lost, 'etcd-raft-2': lost }), {
+  t.match(remedies({ 'etcd-raft-1': dataLost, 'etcd-raft-2': dataLost }), {
     length: 1,
     0: /^the data of etcd-raft-1, etcd-raft-2 is lost.*'kubelab restore FILE'/,
   });
@@ -89,7 +89,7 @@ t.test('the error of a member process is shown only while it restarts', async (t
 t.test(
   'a member without data does not count for the quorum; no `kubelab start` hint for a container',
   async (t) => {
-    const components = statuses({ 'etcd-raft-1': lost, ...failedContainers('gone', 'etcd-raft-2') });
+    const components = statuses({ 'etcd-raft-1': dataLost, ...failedContainers('gone', 'etcd-raft-2') });
     t.strictSame(assessHealth({ ready: false, components }, false), {
       health: 'noMajority',
       text: 'is not serving: etcd has no quorum (it needs 2 of 3 members, and has 1)',

@@ -3,7 +3,7 @@ import { chooseRuntime, resolveRuntime } from '../src/features/settings/runtime-
 
 t.test('the runtime comes from the flags or the existing cluster, and conflicts are rejected', async (t) => {
   const remote = { runtime: 'namespace', containerRuntimeEndpoint: 'unix:///run/a.sock' } as const;
-  const moved = { ...remote, containerRuntimeEndpoint: 'unix:///run/b.sock' };
+  const otherCriEndpoint = { ...remote, containerRuntimeEndpoint: 'unix:///run/b.sock' };
   const { containerRuntimeEndpoint } = remote;
   // Each case has the flags, the existing cluster's options (undefined for a new cluster), and the expected
   // result or error.
@@ -15,7 +15,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
     [{}, { runtime: 'namespace' }, { runtime: 'namespace' }],
     [{}, remote, remote],
     [{ runtime: 'namespace' }, remote, remote],
-    [{ containerRuntimeEndpoint: moved.containerRuntimeEndpoint }, remote, moved],
+    [{ containerRuntimeEndpoint: otherCriEndpoint.containerRuntimeEndpoint }, remote, otherCriEndpoint],
     [{ runtime: 'process', containerRuntimeEndpoint }, undefined, /cannot be used with/],
     [{ ociRuntime: 'runc' }, undefined, { runtime: 'namespace' }],
     [{ ociRuntime: 'runc' }, {}, /created with --runtime process/],

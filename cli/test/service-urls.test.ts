@@ -11,7 +11,7 @@ const makeService = (name: string, spec: Service['spec'], ip = '', published = '
   status: { loadBalancer: { ingress: ip === '' ? [] : [{ ip }] } },
 });
 
-const ingress = (name: string, ip: string): Ingress => ({
+const makeIngress = (name: string, ip: string): Ingress => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
   metadata: { name, namespace: 'default' },
@@ -39,7 +39,7 @@ function urlTable(inContainers: boolean, range: string): string[] {
       makeService('web', webSpec, `${range}.1`, '443/TCP=127.0.0.1:50081'),
       makeService('dns', dnsSpec, '', '53/UDP=none'),
     ],
-    ingresses: [ingress('shop', `${range}.2`), ingress('of-nginx', `${range}.3`)],
+    ingresses: [makeIngress('shop', `${range}.2`), makeIngress('of-nginx', `${range}.3`)],
     ingressService: makeService('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),
     inContainers,
   });

@@ -11,7 +11,7 @@ import t from 'tap';
 import type { Report } from '../src/features/shake/contract.js';
 
 const examplesFolder = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
-const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
+const cliPath = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const nodePath = shellQuote(process.execPath);
 const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
 const timeout = 450_000;
@@ -69,7 +69,7 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
 const quotedPath = (name: string) => shellQuote(join(folder, name));
 
 async function runShell(line: string, interruptAt?: RegExp) {
-  const script = `kubelab() { exec ${nodePath} ${shellQuote(main)} "$@"; }; ${line}`;
+  const script = `kubelab() { exec ${nodePath} ${shellQuote(cliPath)} "$@"; }; ${line}`;
   const child = spawn('sh', ['-c', script], { cwd: examplesFolder, env: { ...process.env, INIT_CWD: examplesFolder } });
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const)

@@ -63,7 +63,7 @@ function settingsOf(command: readonly string[], patienceMs: number): RunSettings
 t.setTimeout(450_000);
 t.jobs = 2;
 t.strictSame(
-  bugRows.map(([, , mistake]) => mistake),
+  bugRows.map(([, , bug]) => bug),
   Object.keys(symptoms),
   'the README has a plan for each bug',
 );
@@ -84,18 +84,18 @@ for (const [operator, command] of Object.entries(operatorCommands))
         baseline = new Baseline(stages, [...baseline.runs, run], builtInIgnores);
       }
       const derivedPlans = derivePlans(baseline).map(planText);
-      for (const [, , mistake = '', planName = ''] of bugRows.filter((row) => row[1] === operator)) {
+      for (const [, , bug = '', planName = ''] of bugRows.filter((row) => row[1] === operator)) {
         const plan = parsePlan(planName);
         assert(plan !== undefined, planName);
         t.ok(derivedPlans.includes(planName), `${planName} is derived`);
         const [wrong, correctRun] = await Promise.all([
-          runInNewCluster(settingsOf([...command, mistake], 2_000), { baseline, plan }),
+          runInNewCluster(settingsOf([...command, bug], 2_000), { baseline, plan }),
           runInNewCluster(settingsOf(command, 20_000), { baseline, plan }),
         ]);
         t.match(
           wrong.differences.map((difference) => difference.text).join('\n'),
-          symptoms[mistake],
-          mistake,
+          symptoms[bug],
+          bug,
         );
         t.strictSame([wrong.hasFired, correctRun.hasFired, correctRun.differences], [true, true, []], planName);
       }

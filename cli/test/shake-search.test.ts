@@ -1,7 +1,7 @@
 // Tests the search loop of `kubelab shake` with fake runs. A "plan" is one fault to inject into a run.
 
 import t from 'tap';
-import { junitXml, formatReport } from '../src/actions/shake/report-text.js';
+import { formatJunitXml, formatReport } from '../src/actions/shake/report-text.js';
 import { type Entry, planKinds, type Run } from '../src/features/shake/contract.js';
 import { parsePlan, planText } from '../src/features/shake/plan-text.js';
 import { exitCodeOf } from '../src/features/shake/report.js';
@@ -90,7 +90,7 @@ t.test('a plan passes only if its fault fired, and a difference counts only if i
     const report = await searchWith(result, { plans: [{ kind: 'restart', step: 1 }] });
     t.equal(report.plans[0]?.outcome, outcome);
     t.equal(exitCodeOf(report), 3);
-    t.match(junitXml(report), 'tests="1" failures="0" errors="0" skipped="1"');
+    t.match(formatJunitXml(report), 'tests="1" failures="0" errors="0" skipped="1"');
   }
 });
 
@@ -109,18 +109,18 @@ t.test(
       [['step 3: kill after create configmaps/default/a3', 4, '0,1,3']],
     );
     t.equal(exitCodeOf(report), 1);
-    t.match(junitXml(report), 'tests="24" failures="4"');
-    t.match(junitXml(report), '<failure message="b is &#60;missing&#62; &#38; &#34;\\u0001\ufffd">');
+    t.match(formatJunitXml(report), 'tests="24" failures="4"');
+    t.match(formatJunitXml(report), '<failure message="b is &#60;missing&#62; &#38; &#34;\\u0001\ufffd">');
   },
 );
 
 t.test('symptoms that overlap are one finding, with only an excerpt of the output', async (t) => {
-  const lacks = (object: string) => ({ ...missingObject, object, text: `${object} is missing` });
+  const missingDifference = (object: string) => ({ ...missingObject, object, text: `${object} is missing` });
   const errorLine = (second: number) => `2026-01-02T03:04:0${second}Z\tERROR\t${'x'.repeat(400)} the cause`;
   const output = [errorLine(1), 'example.com/pkg.(*Controller).Start', '\t/go/controller.go:1', errorLine(2)];
   const symptoms = [[], ['b'], ['a', 'b'], ['c']];
   const report = await searchWith(
-    ({ plan }) => ({ output, differences: symptoms[plan?.step ?? 0]?.map(lacks) ?? [] }),
+    ({ plan }) => ({ output, differences: symptoms[plan?.step ?? 0]?.map(missingDifference) ?? [] }),
     { kinds: ['down'] },
   );
   t.strictSame(

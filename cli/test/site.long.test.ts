@@ -36,9 +36,9 @@ explanation: None.`;
     t.notOk(existsSync(siteFolder));
 
     await writeSite(host, siteFolder, { ...options, play: false });
-    const material = readdirSync(join(siteFolder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
+    const materialFileName = readdirSync(join(siteFolder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
     t.strictSame(
-      [...new Map(JSON.parse(readFileSync(join(siteFolder, 'assets', material), 'utf8'))).keys()],
+      [...new Map(JSON.parse(readFileSync(join(siteFolder, 'assets', materialFileName), 'utf8'))).keys()],
       ['own/exercises/mine.yaml', 'own/exercises/manifests/web.yaml'],
     );
     t.match(readFileSync(join(siteFolder, 'index.html'), 'utf8'), 'kubelab-only-own');

@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const quiet = () => undefined;
 const terminal = { print: quiet, write: quiet, progress: quiet, colour: false };
 const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3', terminal, env: {} };
-const labApplying = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
+const makeLabYaml = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
 const manifest = 'apiVersion: v1\nkind: Namespace\nmetadata: { name: mine }\n';
 
 function readBuildId(siteFolder: string): string | undefined {
@@ -22,7 +22,7 @@ t.test('custom labs and exercises change the build id, and unused files are not 
   const directory = t.testdir({
     labs: {
       'README.md': '',
-      mine: { 'lab.yaml': labApplying('ns.yaml'), 'ns.yaml': manifest, 'grades.yaml': '' },
+      mine: { 'lab.yaml': makeLabYaml('ns.yaml'), 'ns.yaml': manifest, 'grades.yaml': '' },
     },
   });
   const siteFolder = join(directory, 'new/site');
@@ -54,7 +54,7 @@ t.test('mistakes are reported before anything is written', async (t) => {
     'outside.yaml': manifest,
     empty: {},
     exercises: { 'mine.yaml': 'title: [' },
-    labs: { mine: { 'lab.yaml': labApplying('../../outside.yaml') } },
+    labs: { mine: { 'lab.yaml': makeLabYaml('../../outside.yaml') } },
   });
   const pathTo = (name: string) => join(directory, name);
   await t.rejects(writeSite(host, directory, {}), /contains other files/);

@@ -35,12 +35,12 @@ t.test('each component runs in one container of the stack', async (t) => {
 });
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
-  const needed = descriptions.filter(({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0);
+  const requiredKinds = descriptions.filter(({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0);
   for (const failedMachine of machines) {
     const survivors = containers
       .filter(({ machine }) => machine !== failedMachine)
       .flatMap(({ components }) => components);
-    const missingKinds = needed.filter((kind) => !survivors.some(({ description }) => description === kind));
+    const missingKinds = requiredKinds.filter((kind) => !survivors.some(({ description }) => description === kind));
     t.strictSame(
       missingKinds.map(({ kind }) => kind),
       [],

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
 import { startProcessTree } from '../src/features/test-run/process-tree.adapter.js';
 
-const kubelab = [process.execPath, fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url))];
+const kubelabCommand = [process.execPath, fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url))];
 const minimalTestCommand = [
-  ...kubelab,
+  ...kubelabCommand,
   'test',
   '--no-controllers',
   '--no-scheduler',
@@ -80,14 +80,14 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
 
 t.test('--keep prints a link that signs in to the dashboard', async (t) => {
   const { child, printed, closed } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
-  const link = new URL(await printed('stderr', /http:\S+(?=\n)/));
-  const login = await fetch(link, { redirect: 'manual' });
-  const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
-  const fetchText = async (path: string) => (await fetch(link.origin + path, { headers })).text();
+  const loginLink = new URL(await printed('stderr', /http:\S+(?=\n)/));
+  const loginResponse = await fetch(loginLink, { redirect: 'manual' });
+  const headers = { cookie: loginResponse.headers.get('set-cookie')?.split(';')[0] ?? '' };
+  const fetchText = async (path: string) => (await fetch(loginLink.origin + path, { headers })).text();
   t.match(await fetchText('/'), '<title>kubelab</title>');
   t.match(await fetchText('/api/v1/namespaces'), 'kube-system');
   t.match(await fetchText('/dashboard/components'), 'apiserver-0');
-  t.equal((await fetch(`${link.origin}/api/v1/namespaces`)).status, 401);
+  t.equal((await fetch(`${loginLink.origin}/api/v1/namespaces`)).status, 401);
   child.kill('SIGINT');
   const { code, files, stdout } = await closed;
   t.strictSame([code, files, stdout], [3, [], '']);

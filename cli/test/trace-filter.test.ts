@@ -5,8 +5,8 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { TraceMerger } from '../src/actions/trace/merger.js';
-import { objectOfKind } from '../src/cluster/named-object.js';
-import { matches, requireKnown } from '../src/features/trace/message-filter.js';
+import { createNamedObject } from '../src/cluster/named-object.js';
+import { matchesFilter, requireKnown } from '../src/features/trace/message-filter.js';
 import { RoutineMessages } from '../src/features/trace/routine-messages.js';
 
 const makeRecord = (n: number): MessageRecord => ({
@@ -63,34 +63,34 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
   t.throws(() => requireKnown('apiserver-7', components), { message: /'apiserver-7'/ });
 });
 
-const message = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...makeRecord(timeMs), kind, key });
+const makeMessage = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...makeRecord(timeMs), kind, key });
 
 t.test(
   'leases, heartbeats and health checks are routine, and so is replication that carries only leases',
   async (t) => {
-    const lease = message('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
-    const podWrite = message('store.txn', '/registry/core/pods/default/web', 5_000);
+    const leaseWrite = makeMessage('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
+    const podWrite = makeMessage('store.txn', '/registry/core/pods/default/web', 5_000);
     const routine = new RoutineMessages();
-    for (const entry of [lease, podWrite]) routine.observe(entry);
+    for (const entry of [leaseWrite, podWrite]) routine.observe(entry);
     for (const entry of [
-      lease,
-      message('Heartbeat', 'term 2'),
-      message('GET /readyz', ''),
-      message('watch leases MODIFIED', 'Lease/x'),
-      message('PUT', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler'),
-      message('AppendEntries', 'term 2 idx 7..7', 1_020),
-      message('Commit', 'term 2 commit 7', 1_090),
-      message('dns AAAA', 'web.default.svc.cluster.local NODATA'),
+      leaseWrite,
+      makeMessage('Heartbeat', 'term 2'),
+      makeMessage('GET /readyz', ''),
+      makeMessage('watch leases MODIFIED', 'Lease/x'),
+      makeMessage('PUT', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler'),
+      makeMessage('AppendEntries', 'term 2 idx 7..7', 1_020),
+      makeMessage('Commit', 'term 2 commit 7', 1_090),
+      makeMessage('dns AAAA', 'web.default.svc.cluster.local NODATA'),
     ])
       t.ok(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
     for (const entry of [
       podWrite,
-      message('AppendEntries', 'term 2 idx 8..8', 5_010),
-      message('PreVote', 'term 3', 1_010),
-      message('AppendEntries', 'term 3 idx 9..9', 9_000),
-      message('dns A', 'web.default.svc.cluster.local NOERROR'),
-      message('dns AAAA', 'web NXDOMAIN'),
-      message('store.watch', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1 and 2 more'),
+      makeMessage('AppendEntries', 'term 2 idx 8..8', 5_010),
+      makeMessage('PreVote', 'term 3', 1_010),
+      makeMessage('AppendEntries', 'term 3 idx 9..9', 9_000),
+      makeMessage('dns A', 'web.default.svc.cluster.local NOERROR'),
+      makeMessage('dns AAAA', 'web NXDOMAIN'),
+      makeMessage('store.watch', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1 and 2 more'),
     ])
       t.notOk(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
   },
@@ -99,9 +99,9 @@ t.test(
 t.test('--about selects the requests, keys and watch events of one object', async (t) => {
   const kind = findResourceByName('deploy');
   if (kind === undefined) throw new Error('no deployments');
-  const about = objectOfKind(kind, { name: 'web', namespace: 'default' });
+  const about = createNamedObject(kind, { name: 'web', namespace: 'default' });
   const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
-  const isAbout = (messageKind: string, key: string) => matches(message(messageKind, key), { about });
+  const isAbout = (messageKind: string, key: string) => matchesFilter(makeMessage(messageKind, key), { about });
   t.ok(isAbout('PUT', `${deploymentsPath}/web/status`));
   t.ok(isAbout(`PATCH ${deploymentsPath}/web`, ''));
   t.ok(isAbout('store.txn', '/registry/apps/deployments/default/web'));
@@ -114,15 +114,15 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
 
 t.test('messages of history-0 and reads by the CLI are hidden unless a filter selects them', async (t) => {
   const routine = new RoutineMessages();
-  const sent = (from: string, to: string, kind: string) => ({ ...message(kind, ''), from, to });
-  const observations = [
+  const sent = (from: string, to: string, kind: string) => ({ ...makeMessage(kind, ''), from, to });
+  const observerMessages = [
     sent('kubelab-trace', 'etcd-raft-0', 'store.range'),
     sent('apiserver-0', 'kubelab', 'GET ok'),
     sent('kubelab', 'history-0', 'history.logs'),
     sent('history-0', 'apiserver-1', 'POST'),
     sent('node-1', 'history-0', 'kubelet.logs'),
   ];
-  for (const entry of observations) {
+  for (const entry of observerMessages) {
     const name = `${entry.from} > ${entry.to}`;
     t.ok(routine.hides(entry, { all: false }), name);
     t.notOk(routine.hides(entry, { all: true }), name);
@@ -142,11 +142,11 @@ t.test('messages of history-0 and reads by the CLI are hidden unless a filter se
 
 t.test("etcd reads are hidden if only a kubelab command's request can have caused them", async (t) => {
   const routine = new RoutineMessages();
-  const query = (from: string, timeMs: number) => ({ ...message('GET', '/api/v1/pods', timeMs), from });
+  const query = (from: string, timeMs: number) => ({ ...makeMessage('GET', '/api/v1/pods', timeMs), from });
   const requests = [query('kubelab', 1_000), query('kubelab', 5_000), query('node-1', 5_020)];
   const reads = [1_010, 5_010, 9_000].map((ms) => [
-    message('store.range', '/x', ms),
-    message('ReadIndex', '', ms),
+    makeMessage('store.range', '/x', ms),
+    makeMessage('ReadIndex', '', ms),
   ]);
   for (const entry of [...requests, ...reads.flat()]) routine.observe(entry);
   t.strictSame(
@@ -157,7 +157,7 @@ t.test("etcd reads are hidden if only a kubelab command's request can have cause
       [false, false],
     ],
   );
-  const traceMessage = { ...message('store.range', '/x', 1_010), from: 'kubelab-trace' };
+  const traceMessage = { ...makeMessage('store.range', '/x', 1_010), from: 'kubelab-trace' };
   t.notOk(
     routine.hides(traceMessage, { all: false, from: 'kubelab-trace' }),
     'shown if --from asks for them',

@@ -36,7 +36,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
     chainArbitrary,
     fc.constantFrom('none', ...componentNames),
     fc.boolean(),
-    (chain, deadComponent, isStored) => {
+    (chain, deadComponent, isInHistory) => {
       const reportedRecords: [string, MessageRecord][] = [];
       let [senderIndex, timeMs] = [0, 1];
       for (const [key, { hop, delayMs }] of chain.entries()) {
@@ -44,7 +44,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
         reportedRecords.push([from, makeRecord('send', key, timeMs, from, to)]);
         // If the dead component's records are lost, only timestamps can order the messages to and from it, so
         // advance the time.
-        timeMs += to === deadComponent && !isStored ? 1 : delayMs;
+        timeMs += to === deadComponent && !isInHistory ? 1 : delayMs;
         reportedRecords.push([to, makeRecord('receive', key, timeMs, from, to)]);
         senderIndex = (senderIndex + hop) % 3;
       }
@@ -56,7 +56,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
           .map((name) => [name, { records: recordsOf(name), sinceMs: 0, hasDropped: false }]),
       );
       return (
-        keysOf(mergeLogs(logs, isStored ? componentNames.flatMap(recordsOf) : [])).join() === [...chain.keys()].join()
+        keysOf(mergeLogs(logs, isInHistory ? componentNames.flatMap(recordsOf) : [])).join() === [...chain.keys()].join()
       );
     },
   );
@@ -85,11 +85,11 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
 });
 
 t.test("with --follow, a disconnected sender's unreported messages are shown exactly once", async (t) => {
-  const live = new LiveMessages(componentNames);
-  t.strictSame(keysOf(live.select('a-0', [makeRecord('send', 1, 10)])), [1]);
-  t.strictSame(live.select('a-1', [makeRecord('receive', 1, 11), makeRecord('receive', 2, 30)]), []);
-  t.strictSame(keysOf(live.lost('a-0')), [2]);
-  t.strictSame(keysOf(live.select('a-0', [makeRecord('send', 2, 29), makeRecord('send', 3, 900)])), [3]);
+  const liveMessages = new LiveMessages(componentNames);
+  t.strictSame(keysOf(liveMessages.select('a-0', [makeRecord('send', 1, 10)])), [1]);
+  t.strictSame(liveMessages.select('a-1', [makeRecord('receive', 1, 11), makeRecord('receive', 2, 30)]), []);
+  t.strictSame(keysOf(liveMessages.takeUnreported('a-0')), [2]);
+  t.strictSame(keysOf(liveMessages.select('a-0', [makeRecord('send', 2, 29), makeRecord('send', 3, 900)])), [3]);
 });
 
 t.test("gaps in a dead sender's messages and between election terms are reported", async (t) => {

@@ -7,7 +7,7 @@ import { formatCausalPath } from '../src/actions/trace/way-lines.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
 import { SeenMessageKinds } from '../src/features/trace/passing-messages.js';
-import { causalPathTo, lastEffect } from '../src/features/trace/trace-way.js';
+import { causalPathTo, findLastEffect } from '../src/features/trace/trace-way.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = '0af7651916cd43dd8448eb211c80319c';
@@ -58,7 +58,7 @@ const spans = [
 ];
 
 t.test('the causal path lists each step, marks slow steps, and sums the time per component', async (t) => {
-  const effect = lastEffect(spans);
+  const effect = findLastEffect(spans);
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
   const eventSpan = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
@@ -144,12 +144,12 @@ t.test("an object's history shows the time, author, change and cause of each rev
 
 t.test('a filter without matches suggests values that would match', async (t) => {
   const passing = new SeenMessageKinds();
-  const message = (from: string, to: string, kind: string) =>
+  const addMessage = (from: string, to: string, kind: string) =>
     passing.add({ from, to, kind, key: '', bytes: 1, timeMs: 1, direction: 'send', trace: undefined });
   t.equal(passing.hint({}), 'no component has sent anything');
-  message('etcd-raft-0', 'etcd-raft-1', 'AppendEntries');
-  message('apiserver-0', 'etcd-raft-1', 'store.txn');
-  message('apiserver-1', 'etcd-raft-0', 'store.range');
+  addMessage('etcd-raft-0', 'etcd-raft-1', 'AppendEntries');
+  addMessage('apiserver-0', 'etcd-raft-1', 'store.txn');
+  addMessage('apiserver-1', 'etcd-raft-0', 'store.range');
   const filter = { from: 'apiserver', to: 'etcd-raft' };
   t.equal(
     passing.hint({ ...filter, kind: 'AppendEntries' }),

@@ -44,12 +44,12 @@ t.test('the options reach the components, and later starts keep the values of om
     .then(() => writeCluster(world, { ...baseCluster, ...chooseTuning(flags, undefined) }))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
-  const later = chooseTuning(parseFlags('--history-hours', '9'), await stored);
-  t.match(argsOf({ ...baseCluster, ...later }, 'history-0'), '--max-size 64 --max-age 9');
-  t.match(argsOf({ ...baseCluster, ...later }, 'etcd-raft-2'), '--elect-on-disconnect false');
+  const secondStartTuning = chooseTuning(parseFlags('--history-hours', '9'), await stored);
+  t.match(argsOf({ ...baseCluster, ...secondStartTuning }, 'history-0'), '--max-size 64 --max-age 9');
+  t.match(argsOf({ ...baseCluster, ...secondStartTuning }, 'etcd-raft-2'), '--elect-on-disconnect false');
   t.strictSame(
-    chooseTuning(parseFlags(...tuningArguments(later)), undefined),
-    later,
+    chooseTuning(parseFlags(...tuningArguments(secondStartTuning)), undefined),
+    secondStartTuning,
     'up --detach forwards the options unchanged',
   );
 });
@@ -68,8 +68,8 @@ t.test('strict mode reaches the components, is remembered, and can be turned off
     t.match(argsOf(cluster, name), '--strict true', name);
   for (const name of ['kube-proxy-1', 'cloud-controller-manager-0'])
     t.match(argsOf(cluster, name), '--strict true --endpoint-delay 2s', name);
-  const lenient = { ...baseCluster, ...chooseTuning(parseFlags('--strict=false'), cluster) };
-  t.notMatch(argsOf(lenient, 'node-1'), /--strict true|--timings/);
+  const lenientCluster = { ...baseCluster, ...chooseTuning(parseFlags('--strict=false'), cluster) };
+  t.notMatch(argsOf(lenientCluster, 'node-1'), /--strict true|--timings/);
   t.throws(() => chooseTuning(parseFlags('--timings=kubelab'), cluster), /--strict=false/);
   t.throws(() => requireUsableVariables({ KUBELAB_STRICT: 'true', KUBELAB_TIMINGS: 'kubelab' }), /unset/);
   t.throws(() => requireUsableVariables({ KUBELAB_STRICT: '1' }), /true or false/);

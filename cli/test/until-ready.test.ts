@@ -15,10 +15,10 @@ const makeReady = (name: string) => ({
 });
 const makeCrashing = (name: string) => ({ ...makeReady(name), ready: false, restarts: 3, lastError: 'no disk' });
 
-const outcome = (...components: object[]) => outcomeWith([], components);
+const runUp = (...components: object[]) => runUpWithFaults([], components);
 
 /** Returns the warnings of `up`, or its error. */
-async function outcomeWith(faults: string[], components: object[]): Promise<string> {
+async function runUpWithFaults(faults: string[], components: object[]): Promise<string> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');
   const lines: string[] = [];
@@ -35,27 +35,27 @@ async function outcomeWith(faults: string[], components: object[]): Promise<stri
 
 t.test('`up` continues if a minority of etcd members cannot start, but fails for a majority', async (t) => {
   const [first, second, third] = [makeReady('etcd-raft-0'), makeReady('etcd-raft-1'), makeCrashing('etcd-raft-2')];
-  t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
-  t.equal(await outcome(first, makeCrashing('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
+  t.match(await runUp(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
+  t.equal(await runUp(first, makeCrashing('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
 t.test('`up` only warns if a user-supplied component cannot start or a node is still joining', async (t) => {
   const apiServer = makeReady('apiserver-0');
   t.match(
-    await outcome(apiServer, { ...makeCrashing('scheduler-2'), program: '/mine' }),
+    await runUp(apiServer, { ...makeCrashing('scheduler-2'), program: '/mine' }),
     /^warning: .*remove scheduler-2/,
   );
   t.match(
-    await outcome(apiServer, { ...makeReady('node-3'), change: { phase: 'joining' } }),
+    await runUp(apiServer, { ...makeReady('node-3'), change: { phase: 'joining' } }),
     /node-3 is still joining/,
   );
-  t.equal(await outcome(apiServer, makeCrashing('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
+  t.equal(await runUp(apiServer, makeCrashing('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
 });
 
 t.test('`up` leaves the cluster running if an active fault keeps a node down', async (t) => {
   const components = [makeReady('chaos-0'), { ...makeReady('node-2'), ready: false, state: 'stopped' }];
-  t.match(await outcomeWith(['f1: power off node-2'], components), /^warning: .*f1: power off.*chaos heal/);
-  t.match(await outcome(...components), /^error: not ready/);
+  t.match(await runUpWithFaults(['f1: power off node-2'], components), /^warning: .*f1: power off.*chaos heal/);
+  t.match(await runUp(...components), /^error: not ready/);
 });
 
 /** Returns the output of a start on two CPUs where one of three components becomes ready every `stepMs`. */
@@ -86,9 +86,9 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
 }
 
 t.test('`up` waits while there is progress, and longer on an overloaded machine', async (t) => {
-  const notice = 'still waiting: the machine is overloaded (load 8 on 2 CPUs)';
+  const overloadNotice = 'still waiting: the machine is overloaded (load 8 on 2 CPUs)';
   t.strictSame(await slowStart({ stepMs: 100_000, load: 1 }), ['done']);
   t.strictSame(await slowStart({ stepMs: 200_000, load: 1 }), ['not ready after 120 s']);
-  t.strictSame(await slowStart({ stepMs: 200_000, load: 8 }), [notice, 'done']);
-  t.strictSame(await slowStart({ stepMs: 600_000, load: 8 }), [notice, 'not ready after 480 s']);
+  t.strictSame(await slowStart({ stepMs: 200_000, load: 8 }), [overloadNotice, 'done']);
+  t.strictSame(await slowStart({ stepMs: 600_000, load: 8 }), [overloadNotice, 'not ready after 480 s']);
 });

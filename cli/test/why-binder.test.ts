@@ -12,7 +12,7 @@ const podWith = (...managedFields: ManagedFieldsEntry[]): Pod => ({
   spec: { nodeName: 'node-2', containers: [] },
 });
 const creatorEntry = { manager: 'kubectl-run', fieldsV1: { 'f:spec': { 'f:containers': {} } } };
-const nodeName = { 'f:spec': { 'f:nodeName': {} } };
+const nodeNameField = { 'f:spec': { 'f:nodeName': {} } };
 const makeBindingChange = (uid: string, user: string): Change => ({
   group: '',
   resource: 'pods',
@@ -48,7 +48,7 @@ t.test('the history names the user who bound the pod, and ignores an earlier pod
 t.test('without the history, the scheduler is identified from managedFields or an Event', async (t) => {
   // A string in place of the list of changes says why the history is unavailable.
   const changes = 'history-0 does not answer';
-  const binderEntry = { manager: 'mine', subresource: 'binding', fieldsV1: nodeName };
+  const binderEntry = { manager: 'mine', subresource: 'binding', fieldsV1: nodeNameField };
   t.match(
     describeBinding({ pod: podWith(creatorEntry, binderEntry), events: [], changes }),
     'bound to node-2 by mine,',
@@ -58,7 +58,7 @@ t.test('without the history, the scheduler is identified from managedFields or a
 });
 
 t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {
-  const authorEntry = { ...creatorEntry, fieldsV1: nodeName };
+  const authorEntry = { ...creatorEntry, fieldsV1: nodeNameField };
   t.match(
     describeBinding({ pod: podWith(authorEntry), events: [], changes: [] }),
     'was assigned directly to node-2',

@@ -119,9 +119,9 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
     '    egress of the ingress controller: allowed, because no NetworkPolicy selects it',
     '    ingress of default/db-0: blocked by NetworkPolicy default/db, which has no rule for this connection',
   ]);
-  const kubeSystem = { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } };
+  const kubeSystemSelector = { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } };
   const controllerSelector = { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } };
-  const from = [{ namespaceSelector: kubeSystem, podSelector: controllerSelector }];
+  const from = [{ namespaceSelector: kubeSystemSelector, podSelector: controllerSelector }];
   const policies = defaultObjects.policies.map((policy) => ({
     ...policy,
     spec: { podSelector: {}, ingress: [{ from }] },
@@ -150,7 +150,7 @@ t.test('a pod of a namespace called ingress is not mistaken for an Ingress', asy
   t.match(explain('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
 });
 
-const notReady = {
+const unreadySlice = {
   ...slice,
   endpoints: (slice.endpoints ?? []).map((endpoint) => ({ ...endpoint, conditions: { ready: false } })),
 };
@@ -160,7 +160,7 @@ const problemCases: readonly (readonly [title: string, to: string, Partial<Conne
   ['a port that the Service lacks', 'service/db:81', {}, /the Service has no port 81\/TCP: 80\/TCP/],
   ['another protocol', 'service/db:80/udp', {}, /the Service has no port 80\/UDP: 80\/TCP/],
   ['no endpoints', 'svc/db', { slices: [] }, /no running pod has the Service's labels app=db/],
-  ['endpoints that are not ready', 'svc/db', { slices: [notReady] }, /the pod is not ready, so the Service/],
+  ['endpoints that are not ready', 'svc/db', { slices: [unreadySlice] }, /the pod is not ready, so the Service/],
   ['an alias', 'svc/db:80', { services: [externalNameService] }, /the Service is a DNS alias of db\.example\.org/],
   ['a pod that has ended', 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],

@@ -80,7 +80,7 @@ t.test('an unschedulable pod is reported with the number of rejected nodes', asy
 
 t.test('the pod is read from a manifest, or from the template of a workload', async (t) => {
   const spec = { containers: [] };
-  const job = {
+  const cronJob = {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
     metadata: { name: 'c' },
@@ -101,7 +101,7 @@ t.test('the pod is read from a manifest, or from the template of a workload', as
     metadata: { name: 'd-what-if', namespace: 'prod', labels: { app: 'd' } },
     spec,
   });
-  t.match(podOf([job], 'default'), { kind: 'Pod', metadata: { name: 'c-what-if' }, spec });
+  t.match(podOf([cronJob], 'default'), { kind: 'Pod', metadata: { name: 'c-what-if' }, spec });
   t.throws(() => podOf([service], 'default'), /neither a pod nor a workload/);
 });
 

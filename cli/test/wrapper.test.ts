@@ -21,18 +21,18 @@ import { toolCommands } from '../src/features/failover/install/user-tools.js';
 import { sharedPath } from '../src/host/shared-directory.js';
 
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));
-const mock = join(checkout, 'cli/test/mock-compose.sh');
+const mockScript = join(checkout, 'cli/test/mock-compose.sh');
 
 /**
  * Creates a temporary home whose PATH has only the named mock programs and the tools that the wrapper needs.
  * The mocks log their calls to the file `$record`.
  */
-function mockMachine(t: Test, mocks: readonly string[]) {
+function createMockMachine(t: Test, mockNames: readonly string[]) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab $files ')));
   t.teardown(() => rmSync(home, { recursive: true, force: true }));
   const bin = join(home, 'bin');
   mkdirSync(bin);
-  for (const name of mocks) symlinkSync(mock, join(bin, name));
+  for (const name of mockNames) symlinkSync(mockScript, join(bin, name));
   for (const name of [
     'cat',
     'cksum',
@@ -56,7 +56,7 @@ function mockMachine(t: Test, mocks: readonly string[]) {
 }
 
 t.test('the wrapper mounts the whole checkout, and passes on arguments, input and exit code', async (t) => {
-  const { run, recorded } = mockMachine(t, ['docker', 'docker-compose']);
+  const { run, recorded } = createMockMachine(t, ['docker', 'docker-compose']);
   const result = run(join(checkout, 'examples'), ['../kubelab', 'why', 'a b', '', '$(id) *'], {
     code: '3',
   });
@@ -83,7 +83,7 @@ t.test('the wrapper mounts the whole checkout, and passes on arguments, input an
 });
 
 t.test('outside the checkout, the symlinked wrapper mounts the working directory', async (t) => {
-  const { home, run, recorded } = mockMachine(t, ['docker']);
+  const { home, run, recorded } = createMockMachine(t, ['docker']);
   run(home, ['kubelab', 'status']);
   t.equal(recorded()[0], checkout);
   t.match(recorded().join(' '), `--volume ${home}:/work --workdir /work -e`);
@@ -94,7 +94,7 @@ t.test('outside the checkout, the symlinked wrapper mounts the working directory
 });
 
 t.test('the wrapper hides the progress messages of docker-compose 1.29', async (t) => {
-  const { home, run } = mockMachine(t, ['docker-compose']);
+  const { home, run } = createMockMachine(t, ['docker-compose']);
   t.has(run(home, ['kubelab', 'status'], { code: '3' }), {
     status: 3,
     stdout: 'piped',
@@ -103,7 +103,7 @@ t.test('the wrapper hides the progress messages of docker-compose 1.29', async (
 });
 
 t.test('the wrapper runs the Docker steps that a command writes, and then `kubelab finish`', async (t) => {
-  const { home, run, recorded } = mockMachine(t, []);
+  const { home, run, recorded } = createMockMachine(t, []);
   mkdirSync(join(home, '.compose'));
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const dockerScript = `#!/bin/sh
@@ -128,7 +128,7 @@ esac`;
 });
 
 t.test("during a scenario, the wrapper runs only the known tools, in the user's directory", async (t) => {
-  const { home, run } = mockMachine(t, []);
+  const { home, run } = createMockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const dockerScript = `#!/bin/sh
 for word; do case $word in *:/tools) cd "\${word%:*}" ;; esac; done
@@ -156,7 +156,7 @@ done`;
  * commands. `$state` is the output of `docker container inspect`.
  */
 function withIdleContainer(t: Test) {
-  const { home, run, recorded } = mockMachine(t, []);
+  const { home, run, recorded } = createMockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const dockerScript = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
@@ -170,34 +170,34 @@ case $* in
 esac`;
   writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
   const env = { PATH: join(home, 'bin'), record: join(home, 'record'), state: `running 1 ${home}` };
-  const kubelab = (args: readonly string[], extraEnv = {}) => {
+  const runWrapper = (args: readonly string[], extraEnv = {}) => {
     writeFileSync(env.record, '');
     const result = run(home, ['./kubelab', ...args], { ...env, ...extraEnv });
     return { result, calls: recorded().map((line) => line.split(' ')[0]) };
   };
-  return { home, env, kubelab, recorded };
+  return { home, env, runWrapper, recorded };
 }
 
 t.test('common commands run in the idle container of the project that Compose selects', async (t) => {
-  const { home, kubelab, recorded } = withIdleContainer(t);
-  const firstRun = kubelab(['kubectl', 'apply', '-f', '-']);
+  const { home, runWrapper, recorded } = withIdleContainer(t);
+  const firstRun = runWrapper(['kubectl', 'apply', '-f', '-']);
   t.has(firstRun.result, { status: 3, stdout: 'piped', stderr: '' });
   t.strictSame(firstRun.calls, ['ps', 'exec']);
   t.match(
     recorded()[1],
     /^exec --interactive --workdir \/work .* abc node \S+ --data \/state kubectl apply -f -$/,
   );
-  t.strictSame(kubelab(['status']).calls, ['exec'], 'Compose is queried once');
+  t.strictSame(runWrapper(['status']).calls, ['exec'], 'Compose is queried once');
   writeFileSync(join(home, '.env'), 'COMPOSE_PROJECT_NAME=other\n');
-  t.strictSame(kubelab(['status']).calls, ['ps', 'exec'], 'Compose is queried again after .env changes');
+  t.strictSame(runWrapper(['status']).calls, ['ps', 'exec'], 'Compose is queried again after .env changes');
   t.strictSame(
-    kubelab(['status'], { COMPOSE_PROJECT_NAME: 'x' }).calls,
+    runWrapper(['status'], { COMPOSE_PROJECT_NAME: 'x' }).calls,
     ['ps', 'exec'],
     'Compose is queried again after a variable changes',
   );
-  t.strictSame(kubelab(['backup', 'lab.tar']).calls, ['run'], 'other commands get their own container');
+  t.strictSame(runWrapper(['backup', 'lab.tar']).calls, ['run'], 'other commands get their own container');
   for (const state of [`exited 1 ${home}`, `paused 1 ${home}`, `running 0 ${home}`, 'running 1 /', '']) {
-    t.strictSame(kubelab(['status'], { state }).calls, ['ps', 'run'], `not usable: '${state}'`);
+    t.strictSame(runWrapper(['status'], { state }).calls, ['ps', 'run'], `not usable: '${state}'`);
   }
 });
 
@@ -217,7 +217,7 @@ for (const [signal, code] of [
 }
 
 t.test('without Docker, the wrapper says where to get Docker', async (t) => {
-  const { home, run } = mockMachine(t, []);
+  const { home, run } = createMockMachine(t, []);
   t.match(run(home, ['kubelab', 'status']), { status: 127, stderr: /needs Docker with Compose: https:/ });
 });
 

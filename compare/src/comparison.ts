@@ -51,13 +51,13 @@ export class Comparison {
       .update((scenario.steps ?? String(scenario.run)).replace(/[\s'",;()]/g, ''))
       .digest('hex');
     const cacheFile = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
-    const isSaved = reuse && existsSync(cacheFile);
-    if (!isSaved) this.#reference ??= startKubernetes(gates).then((plane) => Side.open(plane, kubectl));
+    const isCached = reuse && existsSync(cacheFile);
+    if (!isCached) this.#reference ??= startKubernetes(gates).then((plane) => Side.open(plane, kubectl));
     this.#candidate ??= (self ? startKubernetes(gates) : startKubelab(gates)).then((plane) =>
       Side.open(plane, kubectl),
     );
     const [reference, candidate] = await Promise.all([
-      isSaved ? undefined : this.#reference,
+      isCached ? undefined : this.#reference,
       this.#candidate,
     ]);
     const startedMs = performance.now();
@@ -67,7 +67,7 @@ export class Comparison {
     ]);
     const foundDifferences = findDifferences(expected, actual);
     const isNondeterministic = self && foundDifferences.length > 0;
-    if (!isSaved && !isNondeterministic && findFailure(expected) === undefined) {
+    if (!isCached && !isNondeterministic && findFailure(expected) === undefined) {
       mkdirSync(savedFolder, { recursive: true });
       writeFileSync(cacheFile, JSON.stringify(expected));
     }

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { fetchFromCondaForge, kubernetesProgram, kubernetesVersion, run } from '@kubelab/e2e';
+import { fetchFromCondaForge, findKubernetesBinary, kubernetesVersion, run } from '@kubelab/e2e';
 import { Comparison, type Outcome } from './comparison.js';
 import type { Scenario } from './contract.js';
 import { compareFailover } from './failover/command.js';
@@ -79,10 +79,10 @@ function chooseSubjects(selectors: readonly string[]): readonly Subject[] {
 async function checkBinariesAndFindKubectl(folder: string | undefined): Promise<string> {
   if (folder !== undefined) process.env.KUBERNETES_SERVERS = resolve(process.env.INIT_CWD ?? '', folder);
   for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const) {
-    const path = await kubernetesProgram(name);
+    const path = await findKubernetesBinary(name);
     if (!existsSync(path)) throw new Error(`${path} does not exist`);
   }
-  const apiserver = await kubernetesProgram('kube-apiserver');
+  const apiserver = await findKubernetesBinary('kube-apiserver');
   print((await run(apiserver, ['--version'])).stdout.trim());
   const sibling = join(dirname(apiserver), 'kubectl');
   if (existsSync(sibling)) return sibling;

@@ -21,8 +21,8 @@ export function verdictOf({ scenario, expected, differences }: Outcome, self: bo
 export function formatOutcome(outcome: Outcome, { self, show }: { self: boolean; show: number }): string[] {
   const { scenario, expected, differences, tookMs } = outcome;
   const verdict = verdictOf(outcome, self);
-  const labels = new Set(differences.map(({ path }) => path[0])).size;
-  const recordCountText = `${labels === 0 ? '' : `${labels} of `}${Object.keys(expected).length} records`;
+  const differingCount = new Set(differences.map(({ path }) => path[0])).size;
+  const recordCountText = `${differingCount === 0 ? '' : `${differingCount} of `}${Object.keys(expected).length} records`;
   const headline = `${verdict.padEnd(8)}${scenario.name} (${recordCountText}, ${(tookMs / 1000).toFixed(1)} s)`;
   if (verdict === 'known') return [`${headline}: ${scenario.divergence}`];
   if (verdict === 'broken') return [headline, `  on Kubernetes, ${findFailure(expected)}`];

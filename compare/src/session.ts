@@ -42,7 +42,7 @@ export class RecordingSession implements Session {
   readonly #writeTracker: WriteTracker;
   readonly #mask = new Mask();
   /** Values are masked at the end, when all hashes are known. */
-  readonly #records: { readonly label: string; readonly masked: () => unknown }[] = [];
+  readonly #records: { readonly label: string; readonly getMaskedValue: () => unknown }[] = [];
   readonly #stopListening: () => void;
   #changeCount = 0;
 
@@ -54,7 +54,7 @@ export class RecordingSession implements Session {
     this.#stopListening = context.mirror.listen((object) => {
       if (!context.owns(object)) return;
       this.#changeCount += 1;
-      this.#mask.learn(object);
+      this.#mask.observe(object);
     });
   }
 
@@ -72,7 +72,7 @@ export class RecordingSession implements Session {
       const label = this.#mask.maskText(record.label);
       const count = (labelCounts.get(label) ?? 0) + 1;
       labelCounts.set(label, count);
-      return [count === 1 ? label : `${label} (${count})`, record.masked() ?? null];
+      return [count === 1 ? label : `${label} (${count})`, record.getMaskedValue() ?? null];
     });
     // Drops undefined fields, so that a transcript equals its saved form.
     return JSON.parse(JSON.stringify(Object.fromEntries(entries)));
@@ -80,7 +80,7 @@ export class RecordingSession implements Session {
 
   record(label: string, value: unknown): void {
     const copy = structuredClone(value);
-    this.#records.push({ label, masked: () => this.#mask.maskValue(copy) });
+    this.#records.push({ label, getMaskedValue: () => this.#mask.maskValue(copy) });
   }
 
   auditEvents(): Record<string, unknown>[] {
@@ -97,17 +97,17 @@ export class RecordingSession implements Session {
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
     const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...argv], { env, input });
     if (code === timeoutCode) this.record(`until kubectl ${argv.join(' ')} ends`, timedOut);
-    const masked = () => ({ code, stdout: this.#mask.output(stdout), stderr: this.#mask.output(stderr) });
-    this.#records.push({ label: `kubectl ${argv.join(' ')}`, masked });
+    const getMaskedValue = () => ({ code, stdout: this.#mask.maskOutput(stdout), stderr: this.#mask.maskOutput(stderr) });
+    this.#records.push({ label: `kubectl ${argv.join(' ')}`, getMaskedValue });
   }
 
   async request(request: Request): Promise<ApiResult> {
     const { method = 'GET', path, label = `${method} ${path}`, select = (response) => response } = request;
-    const { response: answer, moved } = await this.#writeTracker.send(request);
+    const { response: answer, changedCounters } = await this.#writeTracker.send(request);
     if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
-      this.#mask.learn(answer.body);
+      this.#mask.observe(answer.body);
     this.record(label, select(answer));
-    if (moved !== undefined) this.record(`moved by ${label}`, moved.join(', '));
+    if (changedCounters !== undefined) this.record(`moved by ${label}`, changedCounters.join(', '));
     return answer;
   }
 
@@ -138,18 +138,18 @@ export class RecordingSession implements Session {
   }
 
   async get<T extends KubeObject>(target: string): Promise<T | undefined> {
-    return this.#context.api.must<T>({ path: await this.#pathOf(target) }, [404]);
+    return this.#context.api.sendOrThrow<T>({ path: await this.#pathOf(target) }, [404]);
   }
 
   async list<T extends KubeObject>(resource: string, labelSelector = ''): Promise<T[]> {
     const { api, mirror } = this.#context;
     const path = `${await this.#pathOf(resource)}?${new URLSearchParams({ labelSelector })}`;
-    const list = await api.must<{ items: T[] }>({ path });
+    const list = await api.sendOrThrow<{ items: T[] }>({ path });
     return list?.items.sort((a, b) => mirror.ordinalOf(a) - mirror.ordinalOf(b)) ?? [];
   }
 
-  async until(label: string, condition: () => Promise<unknown>, limitMs = 30_000): Promise<void> {
-    const deadlineMs = performance.now() + limitMs;
+  async until(label: string, condition: () => Promise<unknown>, timeoutMs = 30_000): Promise<void> {
+    const deadlineMs = performance.now() + timeoutMs;
     while (!(await condition())) {
       if (performance.now() > deadlineMs) return this.record(`until ${label}`, timedOut);
       await sleep(roundMs);
@@ -173,7 +173,7 @@ export class RecordingSession implements Session {
   async snapshot(label: string, { random = [] }: SnapshotOptions = {}): Promise<void> {
     await this.settle();
     const objects = this.#context.mirror.objects().filter(this.#context.owns);
-    this.#records.push({ label, masked: () => snapshotOf(objects, this.#mask, random) });
+    this.#records.push({ label, getMaskedValue: () => snapshotOf(objects, this.#mask, random) });
   }
 
   /**

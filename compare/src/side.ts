@@ -1,4 +1,4 @@
-import { isObject, joinConfig, type KubeObject } from '@kubelab/api';
+import { isObject, joinConfigMap, type KubeObject } from '@kubelab/api';
 import { until } from '@kubelab/e2e';
 import { patchTypes, pathOf } from '@kubelab/e2e/connection';
 import type { Scenario } from './contract.js';
@@ -63,14 +63,14 @@ export class Side {
     const firstOrdinal = this.#mirror.seenCount;
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
-      const owner = this.#scenarioOf(object);
-      return owner === namespace || (exclusive && owner === undefined && !isBackground(object));
+      const owningScenario = this.#scenarioOf(object);
+      return owningScenario === namespace || (exclusive && owningScenario === undefined && !isBackgroundNoise(object));
     };
     await this.#createNamespace(namespace);
     const session = new RecordingSession({
       api: this.#api,
       mirror: this.#mirror,
-      kubelet: this.#kubelet.in(namespace),
+      kubelet: this.#kubelet.forNamespace(namespace),
       kubectl: this.#kubectl,
       kubeconfig: this.#plane.kubeconfig,
       auditLog: this.#plane.auditLog,
@@ -98,7 +98,7 @@ export class Side {
 
   #addSharedNode(): Promise<void> {
     this.#sharedNode ??= this.#kubelet
-      .in('')
+      .forNamespace('')
       .addNode(sharedNode, { status: { capacity: largeCapacity, allocatable: largeCapacity } });
     return this.#sharedNode;
   }
@@ -111,7 +111,7 @@ export class Side {
 
   async #createNamespace(name: string): Promise<void> {
     this.#namespaces.add(name);
-    await this.#api.must({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name } } });
+    await this.#api.sendOrThrow({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name } } });
     const hasDefaultObjects = async () => {
       const titles = this.#mirror
         .objects()
@@ -138,10 +138,10 @@ export class Side {
     const { namespace, name, deletionTimestamp, finalizers } = object.metadata;
     const path = pathOf(await this.#api.resourceFor(object), namespace, name);
     const body = { gracePeriodSeconds: 0, propagationPolicy: 'Background' };
-    await this.#api.must({ method: 'DELETE', path, body }, [404, 409]);
+    await this.#api.sendOrThrow({ method: 'DELETE', path, body }, [404, 409]);
     if (deletionTimestamp === undefined || finalizers === undefined) return;
     const headers = { 'content-type': patchTypes.merge };
-    await this.#api.must({ method: 'PATCH', path, headers, body: { metadata: { finalizers: null } } }, [404]);
+    await this.#api.sendOrThrow({ method: 'PATCH', path, headers, body: { metadata: { finalizers: null } } }, [404]);
   }
 }
 
@@ -153,9 +153,9 @@ function needsNoPurge(object: KubeObject): boolean {
  * Matches objects that the control plane creates regardless of the scenario. For example, Kubernetes checks
  * nodes every 5 s, so node Events can arrive during a later scenario.
  */
-function isBackground({ kind, metadata, reason }: KubeObject): boolean {
+function isBackgroundNoise({ kind, metadata, reason }: KubeObject): boolean {
   if (kind === 'Event') return reason === 'RegisteredNode' || reason === 'RemovingNode';
-  if (kind === 'ConfigMap') return metadata.name === joinConfig.name;
+  if (kind === 'ConfigMap') return metadata.name === joinConfigMap.name;
   return ['Lease', 'ServiceAccount'].includes(kind) && metadata.namespace?.startsWith('kube-') === true;
 }
 
@@ -183,9 +183,9 @@ const warmUp: Scenario = {
       metadata: { name: 'a' },
       spec: { template },
     });
-    const isReady = async () => JSON.stringify(await session.list('pods')).includes('Running');
-    await session.until('a pod runs', isReady, waitOptions.timeoutMs);
+    const hasRunningPod = async () => JSON.stringify(await session.list('pods')).includes('Running');
+    await session.until('a pod runs', hasRunningPod, waitOptions.timeoutMs);
     await session.delete('replicationcontrollers/a', { propagationPolicy: 'Background' });
-    await session.until('it is gone', async () => !(await isReady()), waitOptions.timeoutMs);
+    await session.until('it is gone', async () => !(await hasRunningPod()), waitOptions.timeoutMs);
   },
 };

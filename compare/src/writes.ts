@@ -26,7 +26,7 @@ export class WriteTracker {
    * Sends any request. After an update or patch, the result also lists which of resourceVersion and
    * generation changed.
    */
-  async send(request: Request): Promise<{ readonly response: ApiResult; readonly moved?: string[] }> {
+  async send(request: Request): Promise<{ readonly response: ApiResult; readonly changedCounters?: string[] }> {
     const { method = 'GET', path } = request;
     if (method === 'GET' || path.includes('dryRun=')) return { response: await this.#api.send(request) };
     const isUpdate = method === 'PUT' || method === 'PATCH';
@@ -38,7 +38,7 @@ export class WriteTracker {
       this.#written.set(`${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`, newObject);
     if (!isStored(oldObject)) return { response };
     const counters = ['resourceVersion', 'generation'] as const;
-    return { response, moved: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
+    return { response, changedCounters: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
   }
 
   /**

@@ -6,9 +6,9 @@ import { findDifferences, failureLabel, type Transcript, timedOut } from '../src
 import { Mask } from '../src/transcript/mask.js';
 import { snapshotOf } from '../src/transcript/snapshot.js';
 
-const idle: Scenario = { name: 'idle', run: async () => undefined };
+const emptyScenario: Scenario = { name: 'idle', run: async () => undefined };
 
-function outcomeOf(scenario: Scenario, expected: Transcript, actual: Transcript) {
+function makeOutcome(scenario: Scenario, expected: Transcript, actual: Transcript) {
   return { scenario, expected, actual, differences: findDifferences(expected, actual), tookMs: 0 };
 }
 
@@ -28,7 +28,7 @@ function rollout(hashes: string[], podNames: string[], podFields = {}) {
       ...podFields,
     })),
   ];
-  for (const object of objects) mask.learn(object);
+  for (const object of objects) mask.observe(object);
   return snapshotOf(objects, mask, []);
 }
 
@@ -54,7 +54,7 @@ t.test(
 
 t.test('ages are masked, but quantities, fixed times and the order of conditions are kept', async (t) => {
   const mask = new Mask();
-  t.strictSame(mask.output('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
+  t.strictSame(mask.maskOutput('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
   const stableValue = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };
   t.strictSame(mask.maskValue(stableValue), stableValue);
 });
@@ -62,7 +62,7 @@ t.test('ages are masked, but quantities, fixed times and the order of conditions
 t.test(
   'the rows of a described LimitRange may come in any order, but their amounts are compared',
   async (t) => {
-    const maskRows = (...rows: string[]) => new Mask().output(rows.join('\n'));
+    const maskRows = (...rows: string[]) => new Mask().maskOutput(rows.join('\n'));
     const cpuRow = 'Container   cpu       -    2    2      2    2';
     const memoryRow = 'Container   memory    1Mi  -    1Mi    -    -';
     t.strictSame(maskRows(memoryRow, cpuRow), maskRows(cpuRow, memoryRow));
@@ -72,7 +72,7 @@ t.test(
 
 t.test('a scenario that fails on both control planes is reported as broken', async (t) => {
   for (const transcript of [{ [failureLabel]: 'TypeError' }, { 'until ready': timedOut }])
-    t.equal(verdictOf(outcomeOf(idle, transcript, transcript), false), 'broken');
+    t.equal(verdictOf(makeOutcome(emptyScenario, transcript, transcript), false), 'broken');
 });
 
 t.test('a random sequence is shrunk to the steps that reproduce the difference', async (t) => {
@@ -96,7 +96,7 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
       },
     };
     await scenario.run(session as Session);
-    return outcomeOf(scenario, expected, actual);
+    return makeOutcome(scenario, expected, actual);
   };
   const shrinkSeed = async (seed: number) => (await searchSeed(subjects[0], seed, runFakeComparison)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);

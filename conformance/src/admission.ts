@@ -63,14 +63,14 @@ export function webhook(lab: Lab, hook: Hook): object {
 }
 
 /** Creates a configuration, and waits until the apiserver calls its webhooks. */
-export async function install(
+export async function installWebhooks(
   lab: Lab,
   kind: HookKind,
   hooks: readonly Hook[],
   { name = lab.id, labels = {} }: { readonly name?: string; readonly labels?: object } = {},
 ): Promise<ApiObject> {
   let wasCalled = false;
-  const marker: Hook = {
+  const readinessHook: Hook = {
     name: `${name}-ready`,
     respond: () => {
       wasCalled = true;
@@ -78,7 +78,7 @@ export async function install(
     },
     extraFields: { objectSelector: { matchLabels: { marker: name } } },
   };
-  const webhooks = [...hooks, marker].map((hook) => webhook(lab, hook));
+  const webhooks = [...hooks, readinessHook].map((hook) => webhook(lab, hook));
   const configuration = await lab.create(`${kind}webhookconfigurations`, {
     metadata: { name, labels },
     webhooks,

@@ -73,7 +73,7 @@ export async function installCrd(
 /** Makes later requests of `lab` use this API version of the custom resource. */
 export function useVersion(lab: Lab, version: string, plural = 'labs'): void {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
-  lab.know({ plural, apiVersion: `${groupOf(lab)}/${version}`, kind, namespaced: true });
+  lab.registerResource({ plural, apiVersion: `${groupOf(lab)}/${version}`, kind, namespaced: true });
 }
 
 export async function untilEstablished(lab: Lab, name: string): Promise<void> {

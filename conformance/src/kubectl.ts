@@ -11,7 +11,7 @@ import type { Lab } from './lab.js';
  */
 function prepareFlags(lab: Lab): string[] {
   const cacheFolder = join(tmpdir(), lab.id);
-  lab.later(() => rm(cacheFolder, { recursive: true, force: true }));
+  lab.onTeardown(() => rm(cacheFolder, { recursive: true, force: true }));
   return ['--cache-dir', cacheFolder, '--namespace', lab.id];
 }
 
@@ -19,7 +19,7 @@ function prepareFlags(lab: Lab): string[] {
 export function startKubectl(lab: Lab, args: readonly string[]) {
   const env = { ...process.env, KUBECONFIG: lab.connection.kubeconfig };
   const child = spawn('kubectl', [...prepareFlags(lab), ...args], { env });
-  lab.later(async () => child.kill());
+  lab.onTeardown(async () => child.kill());
   return child;
 }
 

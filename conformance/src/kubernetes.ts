@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import {
   fetchFromCondaForge,
   kubernetesVersion,
-  missingForRealCluster,
+  missingClusterPrerequisites,
   startRealCluster,
   startRealControlPlane,
 } from '@kubelab/e2e';
@@ -15,7 +15,7 @@ import {
  * namespace.
  */
 export async function withKubernetes(runChecks: (kubeconfig: string) => Promise<number>): Promise<number> {
-  const missingPrerequisites = missingForRealCluster();
+  const missingPrerequisites = missingClusterPrerequisites();
   if (missingPrerequisites.length > 0) {
     process.stderr.write(`Kubernetes runs without nodes, which need: ${missingPrerequisites.join(', ')}\n`);
     const plane = await startRealControlPlane(['--allow-privileged']);

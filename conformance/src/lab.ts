@@ -48,7 +48,7 @@ export class Lab {
     await this.request('POST', '/api/v1/namespaces', {
       body: { metadata: { name: this.id, labels: { lab: this.id } } },
     });
-    this.later(() => this.connection.call('DELETE', `/api/v1/namespaces/${this.id}`));
+    this.onTeardown(() => this.connection.call('DELETE', `/api/v1/namespaces/${this.id}`));
   }
 
   /** Runs the registered clean-up functions in reverse order. */
@@ -57,17 +57,17 @@ export class Lab {
   }
 
   /** Registers a function that runs after the check, whether the check passes or fails. */
-  later(undo: () => Promise<unknown>): void {
+  onTeardown(undo: () => Promise<unknown>): void {
     this.#cleanUps.push(undo);
   }
 
   /** Registers a custom resource, so that the other methods accept its plural. */
-  know(resource: Resource): void {
+  registerResource(resource: Resource): void {
     this.#customResources.set(resource.plural, resource);
   }
 
   request(method: string, path: string, callOptions?: CallOptions): Promise<unknown> {
-    return this.connection.must(method, path, callOptions);
+    return this.connection.callOrThrow(method, path, callOptions);
   }
 
   /** Like `request`, but returns the HTTP result instead of throwing for an error status. */
@@ -94,7 +94,7 @@ export class Lab {
       await this.request('POST', this.path(plural, undefined, target), { body, query: target.query }),
     );
     if (!namespaced && target.query?.dryRun === undefined)
-      this.later(() => this.call('DELETE', this.path(plural, createdObject.metadata.name)));
+      this.onTeardown(() => this.call('DELETE', this.path(plural, createdObject.metadata.name)));
     return createdObject;
   }
 
@@ -169,7 +169,7 @@ export class Lab {
     plural: string,
     name: string,
     pattern: unknown,
-    limitMs = waitLimitMs,
+    timeoutMs = waitLimitMs,
     target: RequestTarget = {},
   ): Promise<ApiObject> {
     let latestObject: ApiObject | undefined;
@@ -179,7 +179,7 @@ export class Lab {
         return findMismatch(latestObject, pattern);
       },
       `${plural} ${name}`,
-      limitMs,
+      timeoutMs,
     );
     return latestObject as ApiObject;
   }
@@ -189,7 +189,7 @@ export class Lab {
     plural: string,
     labelSelector: string | undefined,
     pattern: unknown,
-    limitMs = waitLimitMs,
+    timeoutMs = waitLimitMs,
   ): Promise<ApiObject[]> {
     let items: ApiObject[] = [];
     await this.wait(
@@ -201,7 +201,7 @@ export class Lab {
           : `${items.length} there (${items.map(({ metadata }) => metadata.name).join(', ')}): ${mismatch.slice(0, 200)}`;
       },
       plural,
-      limitMs,
+      timeoutMs,
     );
     return items;
   }
@@ -210,7 +210,7 @@ export class Lab {
   async untilGone(
     plural: string,
     name = this.id,
-    limitMs = waitLimitMs,
+    timeoutMs = waitLimitMs,
     target: RequestTarget = {},
   ): Promise<void> {
     await this.wait(
@@ -219,7 +219,7 @@ export class Lab {
         return code === 404 ? undefined : `still there (${code})`;
       },
       `${plural} ${name}`,
-      limitMs,
+      timeoutMs,
     );
   }
 
@@ -227,9 +227,9 @@ export class Lab {
   async wait(
     findProblem: () => Promise<string | undefined>,
     description: string,
-    limitMs = waitLimitMs,
+    timeoutMs = waitLimitMs,
   ): Promise<void> {
-    const deadlineMs = performance.now() + limitMs;
+    const deadlineMs = performance.now() + timeoutMs;
     for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollMsMax)) {
       const problem = await findProblem().catch((error: unknown) => {
         if (error instanceof Refusal) return error.message;
@@ -237,7 +237,7 @@ export class Lab {
       });
       if (problem === undefined) return;
       if (performance.now() > deadlineMs)
-        throw new Error(`${description} after ${Math.round(limitMs / 1000)} s: ${problem}`);
+        throw new Error(`${description} after ${Math.round(timeoutMs / 1000)} s: ${problem}`);
       await sleep(pauseMs);
     }
   }
@@ -265,7 +265,7 @@ export class Lab {
     const path = this.path(plural);
     const response = await this.connection.watch(path, query);
     const watch = new Watch(response);
-    this.later(async () => watch.close());
+    this.onTeardown(async () => watch.close());
     expect(response.statusCode, 200, `watch of ${plural}`);
     return watch;
   }

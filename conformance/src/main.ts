@@ -82,14 +82,14 @@ function print(text: string): void {
 const { values, positionals } = parseArguments();
 const titleFilters = positionals.map((word) => word.toLowerCase());
 const jobs = Number(values.jobs);
-const json = values.output === 'json';
+const printsJson = values.output === 'json';
 if (values.help) {
   print(helpText);
   process.exit(0);
 }
 if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64)
   exitWithUsageError(`--jobs must be 1 to 64, not ${values.jobs}`);
-if (values.output !== undefined && !json) exitWithUsageError(`-o must be json, not ${values.output}`);
+if (values.output !== undefined && !printsJson) exitWithUsageError(`-o must be json, not ${values.output}`);
 if (values.area !== undefined && !areas.includes(values.area))
   exitWithUsageError(`there is no area '${values.area}'; there are: ${areas.join(', ')}`);
 const selectedChecks = behaviours.filter(
@@ -156,14 +156,14 @@ async function runInContainers(selected: readonly Behaviour[]): Promise<readonly
 async function runChecks(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<Result> {
   const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, values);
-  if (!json) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
+  if (!printsJson) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
   const previousOutcomes = recordedOutcomes();
   const outcomes = await runBehaviours(connection, facts, selected, {
     jobs,
     runId: randomBytes(3).toString('hex'),
-    report: (outcome) => json || show(outcome),
+    report: (outcome) => printsJson || show(outcome),
     onRetry: (outcome) =>
-      json || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
+      printsJson || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
     isKnownFailure: (outcome) => findOutcome(previousOutcomes, outcome)?.state === 'fails',
   });
   connection.close();
@@ -181,7 +181,7 @@ async function checkKubernetes(kubeconfigPath: string): Promise<number> {
       join(root, 'docs/design/conformance-kubernetes.md'),
       renderKubernetesReport(outcomes, version),
     );
-  if (json) print(JSON.stringify({ version, outcomes }, null, 2));
+  if (printsJson) print(JSON.stringify({ version, outcomes }, null, 2));
   else printTable(outcomes);
   return outcomes.some(({ state }) => state === 'fails') ? 1 : 0;
 }
@@ -199,7 +199,7 @@ function reportResult({ version, outcomes }: Result): number {
     writeFileSync(recordPath, recordJson(rows));
     writeFileSync(join(root, 'docs/design/conformance.md'), renderReport(rows, version));
   }
-  if (json) print(JSON.stringify({ version, outcomes, worse }, null, 2));
+  if (printsJson) print(JSON.stringify({ version, outcomes, worse }, null, 2));
   else {
     printTable(outcomes);
     print("These are kubelab's own checks, not Kubernetes' official suite.");

@@ -39,7 +39,7 @@ export async function detectClusterFacts(
   if (!/^(127\.|localhost$|\[::1\]$)/.test(connection.server.hostname))
     unmetNeeds.set('webhooks', 'needs a cluster on this machine, whose apiserver reaches 127.0.0.1');
   if (dnsResponse.code !== 200) unmetNeeds.set('DNS', 'needs cluster DNS');
-  else if (unmetNeeds.has('isolated containers') && !mayMount())
+  else if (unmetNeeds.has('isolated containers') && !canBindMount())
     unmetNeeds.set('DNS', 'needs containers with their own resolv.conf (root, or --runtime namespace)');
   if (spawnSync('kubectl', ['version', '--client']).status !== 0) unmetNeeds.set('kubectl', 'needs kubectl');
   if (!slow) unmetNeeds.set('patience', 'takes several minutes; run it with --slow');
@@ -54,7 +54,7 @@ export async function detectClusterFacts(
  * Whether bind mounts are permitted, which the process runtime needs to give each pod a separate resolv.conf
  * (docs/tasks/networking.md).
  */
-function mayMount(): boolean {
+function canBindMount(): boolean {
   const bind = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
   return spawnSync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).status === 0;
 }

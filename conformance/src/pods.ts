@@ -33,7 +33,7 @@ export function untilRunning(lab: Lab, name = 'pod'): Promise<ApiObject> {
   return lab.until('pods', name, { status: { phase: 'Running', containerStatuses: [{ ready: true }] } });
 }
 
-export async function logOf(lab: Lab, name = 'pod', query = {}): Promise<string> {
+export async function readLog(lab: Lab, name = 'pod', query = {}): Promise<string> {
   const path = lab.path('pods', name, { sub: 'log' });
   const { code, text } = await lab.call('GET', path, { query });
   if (code !== 200) throw new Error(`the log of ${name} is ${code}: ${text}`);
@@ -41,7 +41,7 @@ export async function logOf(lab: Lab, name = 'pod', query = {}): Promise<string>
 }
 
 /** Runs a command in busybox to completion and returns its output. Throws if it fails. */
-export async function output(
+export async function runInPod(
   lab: Lab,
   command: readonly string[],
   options: PodOptions = {},
@@ -54,7 +54,7 @@ export async function output(
   });
   const hasFinished = (phase: unknown) => phase === 'Succeeded' || phase === 'Failed';
   const pod = await lab.until('pods', name, { status: { phase: hasFinished } });
-  const text = await logOf(lab, name);
+  const text = await readLog(lab, name);
   if (fieldAt(pod, 'status.phase') === 'Failed')
     throw new Error(`${command.join(' ')} failed: ${text.slice(0, 200)}`);
   return text;
@@ -81,7 +81,7 @@ export async function exec(
     ...(tls as WebSocket.ClientOptions),
   };
   const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
-  lab.later(async () => socket.terminate());
+  lab.onTeardown(async () => socket.terminate());
   // The first byte of a message is its channel: 0 stdin, 1 stdout, 2 stderr, 3 final status.
   const textByChannel = ['', '', '', ''];
   socket.on('message', (data: Buffer) => {

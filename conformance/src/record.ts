@@ -66,7 +66,7 @@ function results(outcomes: readonly Outcome[]): string[] {
     '- *Not run*: the cluster or the run does not meet a requirement of the check.',
     '- *Not applicable*: the check tests a feature of a later Kubernetes version.',
     '',
-    ...notPassingTable(outcomes),
+    ...renderNotPassing(outcomes),
     '',
   ];
 }
@@ -81,7 +81,7 @@ function summary(outcomes: readonly Outcome[]): string[] {
   ];
 }
 
-function notPassingTable(outcomes: readonly Outcome[]): string[] {
+function renderNotPassing(outcomes: readonly Outcome[]): string[] {
   return [
     formatRow(['check', 'result', 'reason']),
     formatRow(['---', '---', '---']),

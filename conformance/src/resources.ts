@@ -59,12 +59,12 @@ const table: Readonly<Record<string, readonly [string, string]>> = {
 };
 
 const resources = new Map<string, Resource>();
-for (const [apiVersion, kinds] of Object.entries(table))
-  kinds.forEach((entryList, index) => {
+for (const [apiVersion, listsByScope] of Object.entries(table))
+  listsByScope.forEach((entryList, scopeIndex) => {
     for (const entry of entryList.split(' ').filter((part) => part !== '')) {
       const [name = '', kind = ''] = entry.split(':');
       const [plural = ''] = name.split('.');
-      resources.set(name, { apiVersion, kind, plural, namespaced: index === 0 });
+      resources.set(name, { apiVersion, kind, plural, namespaced: scopeIndex === 0 });
     }
   });
 

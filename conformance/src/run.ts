@@ -21,7 +21,7 @@ export interface RunOptions {
  * The timeout of checks that require a newer Kubernetes version. It is short because they are expected to
  * fail, but long enough to start four pods.
  */
-const newerVersionLimitMs = 30_000;
+const newerVersionTimeoutMs = 30_000;
 
 /**
  * Runs conformance checks, `jobs` at a time and each in a separate namespace. Checks with the longest timeout
@@ -38,8 +38,8 @@ export async function runBehaviours(
   let attemptCount = 0;
   const runAttempt = async (behaviour: Behaviour) => {
     attemptCount += 1;
-    const latest = await runOne(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
-    const outcome = mergeAttempts(outcomes.get(behaviour), latest);
+    const latestOutcome = await runOne(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
+    const outcome = mergeAttempts(outcomes.get(behaviour), latestOutcome);
     outcomes.set(behaviour, outcome);
     return outcome;
   };
@@ -61,9 +61,9 @@ export async function runBehaviours(
 }
 
 /** A check that passes only when it is repeated keeps the reason of its first failure. */
-export function mergeAttempts(firstOutcome: Outcome | undefined, latest: Outcome): Outcome {
-  if (firstOutcome === undefined || latest.state !== 'passes') return latest;
-  return { ...latest, state: 'second try', note: firstOutcome.note };
+export function mergeAttempts(firstOutcome: Outcome | undefined, latestOutcome: Outcome): Outcome {
+  if (firstOutcome === undefined || latestOutcome.state !== 'passes') return latestOutcome;
+  return { ...latestOutcome, state: 'second try', note: firstOutcome.note };
 }
 
 async function runOne(
@@ -78,12 +78,12 @@ async function runOne(
   const lab = new Lab(servers, id);
   const stop = new AbortController();
   const needsNewerVersion = since > facts.minor;
-  const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
-  const limit = sleep(checkTimeoutMs, undefined, { signal: stop.signal }).then(() => {
+  const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionTimeoutMs) : limitMs;
+  const timeout = sleep(checkTimeoutMs, undefined, { signal: stop.signal }).then(() => {
     throw new Error(`timed out after ${checkTimeoutMs / 1000} s`);
   });
   try {
-    await Promise.race([lab.setUp().then(() => run(lab)), limit]);
+    await Promise.race([lab.setUp().then(() => run(lab)), timeout]);
     return { area, title, state: 'passes', note: '', tookMs: performance.now() - startedMs };
   } catch (error) {
     const message = messageOf(error);
@@ -94,6 +94,6 @@ async function runOne(
       : { area, title, state: 'fails', note, tookMs };
   } finally {
     stop.abort();
-    await Promise.allSettled([limit, lab.tearDown()]);
+    await Promise.allSettled([timeout, lab.tearDown()]);
   }
 }

@@ -31,8 +31,8 @@ export class Watch {
   }
 
   /** Returns the next event that matches `pattern`, skipping others. */
-  async until(pattern: unknown, limitMs = eventTimeoutMs): Promise<WatchEvent> {
-    const deadlineMs = Date.now() + limitMs;
+  async until(pattern: unknown, timeoutMs = eventTimeoutMs): Promise<WatchEvent> {
+    const deadlineMs = Date.now() + timeoutMs;
     for (;;) {
       const event = this.events[this.#nextIndex];
       if (event !== undefined) {

@@ -48,13 +48,13 @@ export class WebhookServer {
 
   /** Serves a webhook until the conformance check that `lab` belongs to finishes. */
   serve(
-    lab: { readonly id: string; later(undo: () => Promise<unknown>): void },
+    lab: { readonly id: string; onTeardown(undo: () => Promise<unknown>): void },
     name: string,
     handler: Handler,
   ): ClientConfig {
     const path = `/${lab.id}/${name}`;
     this.#handlers.set(path, handler);
-    lab.later(async () => this.#handlers.delete(path));
+    lab.onTeardown(async () => this.#handlers.delete(path));
     return { ...this.#baseConfig, url: this.#baseConfig.url + path };
   }
 

@@ -26,8 +26,8 @@ t.test('conformance checks that need no nodes have the results recorded in recor
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.strictSame(regressions(recordedOutcomes, outcomes), [], 'every behaviour that is recorded as passing still passes');
   // If a check for a later Kubernetes version fails, its state is 'not applicable' and not 'fails'.
-  const lost = outcomes.filter(
+  const newlyInapplicable = outcomes.filter(
     (outcome) => outcome.state === 'not applicable' && findOutcome(recordedOutcomes, outcome)?.state !== outcome.state,
   );
-  t.strictSame(lost, [], 'no check for a later Kubernetes version has stopped passing');
+  t.strictSame(newlyInapplicable, [], 'no check for a later Kubernetes version has stopped passing');
 });

@@ -4,7 +4,7 @@ import { absent, findMismatch, including } from '../src/match.js';
 import { countsByArea, parseRecord, recordJson, renderReport, regressions } from '../src/record.js';
 import { mergeAttempts } from '../src/run.js';
 
-const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
+const makeOutcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
   area: 'apps',
   title,
   state,
@@ -14,10 +14,10 @@ const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => 
 
 t.test('conformance results round-trip through record.json, and are rendered as Markdown', async (t) => {
   const outcomes = [
-    outcome('pods | run', 'passes'),
-    outcome('pods end', 'fails', 'status is "a|b" <none>'),
-    outcome('new pods', 'not applicable', 'requires Kubernetes 1.38'),
-    { ...outcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
+    makeOutcome('pods | run', 'passes'),
+    makeOutcome('pods end', 'fails', 'status is "a|b" <none>'),
+    makeOutcome('new pods', 'not applicable', 'requires Kubernetes 1.38'),
+    { ...makeOutcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
   const markdown = renderReport(outcomes, 'v1.33.0');
   t.strictSame(parseRecord(recordJson(outcomes)), outcomes);
@@ -29,15 +29,15 @@ t.test('conformance results round-trip through record.json, and are rendered as 
 });
 
 t.test('a behaviour that passed before and fails now is a regression', async (t) => {
-  const recordedOutcomes = [outcome('a', 'passes'), outcome('b', 'fails'), outcome('c', 'passes')];
-  const now = [outcome('a', 'fails'), outcome('b', 'fails'), outcome('c', 'not run'), outcome('d', 'fails')];
-  t.strictSame(regressions(recordedOutcomes, now), [outcome('a', 'fails')]);
+  const recordedOutcomes = [makeOutcome('a', 'passes'), makeOutcome('b', 'fails'), makeOutcome('c', 'passes')];
+  const currentOutcomes = [makeOutcome('a', 'fails'), makeOutcome('b', 'fails'), makeOutcome('c', 'not run'), makeOutcome('d', 'fails')];
+  t.strictSame(regressions(recordedOutcomes, currentOutcomes), [makeOutcome('a', 'fails')]);
 });
 
 t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {
-  const failure = outcome('a', 'fails', 'too slow');
-  const repeated = mergeAttempts(failure, outcome('a', 'passes'));
-  t.strictSame(parseRecord(recordJson([repeated])), [outcome('a', 'second try', 'too slow')]);
+  const failure = makeOutcome('a', 'fails', 'too slow');
+  const repeated = mergeAttempts(failure, makeOutcome('a', 'passes'));
+  t.strictSame(parseRecord(recordJson([repeated])), [makeOutcome('a', 'second try', 'too slow')]);
   t.strictSame(mergeAttempts(failure, failure), failure);
   t.strictSame(regressions([repeated], [failure]), [failure]);
 });

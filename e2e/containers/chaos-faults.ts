@@ -4,7 +4,7 @@ import { isBrief } from '../src/brief.js';
 import { checkMeasuredFaults, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
 import { faultContract, isNodeFault } from '../src/fault-contract/table.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
-import { namesOf } from '../src/load.js';
+import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
@@ -44,23 +44,23 @@ const commandTests = selectedFaults.map(
     title: `chaos inject ${args.join(' ')}`,
     run: async (t, cluster) => {
       const { kubelab, kubectl } = cluster;
-      const injected = await kubelab('chaos', 'inject', ...args);
-      const id = /\b(f\d+):/.exec(injected)?.[1] ?? '';
+      const injectOutput = await kubelab('chaos', 'inject', ...args);
+      const id = /\b(f\d+):/.exec(injectOutput)?.[1] ?? '';
       // Faults that need no healing end when the affected component is back.
       const expectedState = needsHealing ? 'active' : 'healed';
       const findFault = async () => {
-        const listed: { id: string; state: string; text: string }[] = JSON.parse(
+        const listedFaults: { id: string; state: string; text: string }[] = JSON.parse(
           await kubelab('chaos', 'list', '-o', 'json'),
         );
-        return listed.find((fault) => fault.id === id && fault.state === expectedState);
+        return listedFaults.find((fault) => fault.id === id && fault.state === expectedState);
       };
-      t.match((await until(`'${injected}' is ${expectedState}`, findFault, { timeoutMs: waitTimeoutMs })).text, text);
+      t.match((await until(`'${injectOutput}' is ${expectedState}`, findFault, { timeoutMs: waitTimeoutMs })).text, text);
       if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
       await untilEchoRuns(cluster);
       const tryWrite = async () => {
         await kubectl.result(['create', 'configmap', `after-${id}`]);
-        return (await namesOf(kubectl, 'configmaps')).has(`after-${id}`);
+        return (await listNames(kubectl, 'configmaps')).has(`after-${id}`);
       };
       await until('a write goes through', tryWrite, { timeoutMs: waitTimeoutMs });
     },

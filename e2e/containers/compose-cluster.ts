@@ -40,7 +40,7 @@ export interface ComposeCluster {
   /** The name of the Docker network. */
   readonly network: string;
   /** The first three octets of the network's addresses, such as `172.31.77`. */
-  readonly net: string;
+  readonly subnetPrefix: string;
   /** The environment variables that make shell commands use this project. */
   readonly env: Readonly<Record<string, string>>;
   /** Maps a default port, such as 30080, to the port that this project publishes on 127.0.0.1. */
@@ -68,11 +68,11 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
   const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
   const dataFolderName = prefix === '' ? '.kubelab' : `.kubelab-${prefix}`;
   const dataFolder = join(checkout, dataFolderName);
-  const net = options.env?.KUBELAB_NET ?? (await findFreeSubnet());
+  const subnetPrefix = options.env?.KUBELAB_NET ?? (await findFreeSubnet());
   const program = await locateCompose(version, scratch);
   const env = {
     COMPOSE_PROJECT_NAME: project,
-    KUBELAB_NET: net,
+    KUBELAB_NET: subnetPrefix,
     ...(prefix === '' ? {} : { KUBELAB_PORT_PREFIX: prefix, KUBELAB_DATA: `./${dataFolderName}` }),
     ...program.env,
     ...options.env,
@@ -94,18 +94,18 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
     return requireSuccess(['kubelab', ...args], await retryOnTimeout(args, attempt));
   };
   const kubeconfig = join(dataFolder, 'kubeconfig');
-  const labels = (service: string) =>
+  const labelFiltersFor = (service: string) =>
     [`project=${project}`, `service=${service}`].map((label) => `--filter=label=com.docker.compose.${label}`);
   return {
     checkout,
     dataFolder,
     kubeconfig,
     network: `${project}_cluster`,
-    net,
+    subnetPrefix,
     env,
     port: (defaultPort) => (prefix === '' ? defaultPort : Number(prefix) * 10_000 + (defaultPort % 10_000)),
     compose,
-    containerIdOf: async (service) => (await docker('ps', '--all', '--quiet', ...labels(service))).trim(),
+    containerIdOf: async (service) => (await docker('ps', '--all', '--quiet', ...labelFiltersFor(service))).trim(),
     kubelab,
     wrapper: (args, input) =>
       retryOnTimeout(args, () =>
@@ -155,9 +155,9 @@ async function locateCompose(version: ComposeOptions['version'], scratch: string
  */
 export async function findFreeSubnet(): Promise<string> {
   const addresses = await mustRun('ip', ['-4', '-oneline', 'address']);
-  const nets = Array.from({ length: 20 }, (_, index) => `172.31.${77 + index}`);
-  const freeSubnet = nets.find((net) => !addresses.includes(` ${net}.`));
+  const candidateSubnets = Array.from({ length: 20 }, (_, index) => `172.31.${77 + index}`);
+  const freeSubnet = candidateSubnets.find((net) => !addresses.includes(` ${net}.`));
   if (freeSubnet === undefined)
-    throw new Error(`${nets[0]}.0/24 and the ${nets.length - 1} after it are taken:\n${addresses}`);
+    throw new Error(`${candidateSubnets[0]}.0/24 and the ${candidateSubnets.length - 1} after it are taken:\n${addresses}`);
   return freeSubnet;
 }

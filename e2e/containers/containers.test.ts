@@ -5,13 +5,13 @@ import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { installLeakCounter } from '../src/leak-counter.js';
-import { startHttpLoad, namesOf } from '../src/load.js';
+import { startHttpLoad, listNames } from '../src/load.js';
 import { checkSecretIsRedacted } from '../src/opened-secret.js';
 import {
-  incidentsOf,
-  mainChainOf,
-  nodeChain,
-  nodeLossRecords,
+  listIncidents,
+  mainStepKindsOf,
+  nodeFailureSteps,
+  readNodeLossRecords,
   waitForIncident,
 } from '../src/recorded-history.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
@@ -37,25 +37,25 @@ const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 rules: [{ level: Metadata, verbs: [create] }]`;
 const checkout = await windowsCheckout();
-const image = { KUBELAB_IMAGE: 'kubelab/e2e', BASE_IMAGE: process.env.BASE_IMAGE ?? 'kubelab/base' };
+const imageEnv = { KUBELAB_IMAGE: 'kubelab/e2e', BASE_IMAGE: process.env.BASE_IMAGE ?? 'kubelab/base' };
 const cluster = await createComposeCluster({
   project: 'kubelab-e2e',
   checkout: checkout.path,
   version: 'current',
-  env: image,
+  env: imageEnv,
 });
 blockUpstreamDns(cluster);
-const onlyDocker = { cwd: checkout.path, env: { ...cluster.env, PATH: checkout.onlyDocker } };
+const dockerOnlyShell = { cwd: checkout.path, env: { ...cluster.env, PATH: checkout.dockerOnlyPath } };
 const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
 // Counts packets for pod or Service IPs that leak out of Docker's networks, which the host would forward
 // along its default route.
-const leaks =
+const leakCounter =
   process.getuid?.() === 0 ? await installLeakCounter('forward', `iifname "br-*" oifname != "br-*"`) : undefined;
-if (leaks !== undefined) cleanUps.unshift(leaks.remove);
+if (leakCounter !== undefined) cleanUps.unshift(leakCounter.remove);
 /** The test during which each leaked flow first appeared. */
 const leakedFlows = new Map<string, string>();
 t.afterEach(async ({ name }) => {
-  for (const flow of (await leaks?.flows()) ?? []) if (!leakedFlows.has(flow)) leakedFlows.set(flow, name);
+  for (const flow of (await leakCounter?.flows()) ?? []) if (!leakedFlows.has(flow)) leakedFlows.set(flow, name);
 });
 let upOutput = () => '';
 
@@ -71,9 +71,9 @@ t.test(
   'in a CRLF checkout without Node.js, `docker compose up` prints a working sign-in link last',
   { bail: true },
   async (t) => {
-    t.not((await run('sh', ['-c', 'command -v node || command -v kubectl'], onlyDocker)).code, 0);
+    t.not((await run('sh', ['-c', 'command -v node || command -v kubectl'], dockerOnlyShell)).code, 0);
     await cluster.compose('down', '--volumes', '--remove-orphans');
-    const up = runInBackground('sh', ['-c', `exec ${composeUp.command}`], onlyDocker);
+    const up = runInBackground('sh', ['-c', `exec ${composeUp.command}`], dockerOnlyShell);
     // Stopping `up` with SIGKILL leaves its containers running.
     cleanUps.push(up.stop);
     const hasPrintedLink = async () => {
@@ -92,7 +92,7 @@ t.test(
       /\{"| [WE] |warning/i,
       'the container output has no JSON or warnings',
     );
-    await takeSteps(t, afterComposeUp, onlyDocker);
+    await takeSteps(t, afterComposeUp, dockerOnlyShell);
     const lastLines = up.output().stdout.split('\n').slice(-30).join('\n');
     const [link = ''] = /http:\S+login\?token=\S+/.exec(lastLines) ?? [];
     t.ok(link, 'the link is among the last lines', { end: lastLines });
@@ -103,23 +103,23 @@ t.test(
 );
 
 t.test("README's tour with Docker works word for word", async (t) => {
-  await takeTourWithDashboard(t, cluster, onlyDocker);
+  await takeTourWithDashboard(t, cluster, dockerOnlyShell);
   await cluster.kubectl('delete', 'deployment,service', 'nginx');
 });
 
-let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof nodeLossRecords>> } | undefined;
+let nodeLoss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof readNodeLossRecords>> } | undefined;
 
 t.test('containers killed in the tour appear as incidents, with pod logs and resource usage', async (t) => {
   const incident = await waitForIncident(cluster, 'node-1');
-  t.strictSame(mainChainOf(incident), nodeChain);
+  t.strictSame(mainStepKindsOf(incident), nodeFailureSteps);
   // Kills that follow each other within half a second share an incident.
-  t.match((await incidentsOf(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
+  t.match((await listIncidents(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
   await until('the first terminal tells it', async () => upOutput().includes(`Incident ${incident.id}: `), {
     timeoutMs: waitTimeoutMs,
   });
-  loss = { id: incident.id, traces: await nodeLossRecords(cluster, incident.id) };
-  t.match(loss.traces.lines.map(({ text }) => text).join('\n'), 'start worker process');
-  t.match(loss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
+  nodeLoss = { id: incident.id, traces: await readNodeLossRecords(cluster, incident.id) };
+  t.match(nodeLoss.traces.lines.map(({ text }) => text).join('\n'), 'start worker process');
+  t.match(nodeLoss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
 });
 
 t.test('a traced message is shown with its response, and Secret values are redacted', (t) =>
@@ -144,20 +144,20 @@ t.test('starting one container leaves the other killed containers down', async (
 });
 
 t.test('`kubelab status` suggests a fix for a node that was reconnected without its address', async (t) => {
-  const machine = await cluster.containerIdOf('machine-2');
-  await docker('network', 'disconnect', cluster.network, machine);
-  await docker('network', 'connect', cluster.network, machine);
+  const containerId = await cluster.containerIdOf('machine-2');
+  await docker('network', 'disconnect', cluster.network, containerId);
+  await docker('network', 'connect', cluster.network, containerId);
   const findSuggestedCommand = async () =>
     /unexpected IP address.*: '(docker .*)'/.exec((await cluster.wrapper(['status'])).stdout)?.[1];
   const remedy = await until('status names the cause', findSuggestedCommand, { timeoutMs: waitTimeoutMs });
-  await mustRun('sh', ['-c', remedy], onlyDocker);
+  await mustRun('sh', ['-c', remedy], dockerOnlyShell);
   await t.resolves(cluster.untilReady());
 });
 
 runTests([...wrapperTests, ...failoverTests, ...serviceTests, ...nodeTests, ...faultContractTests, ...courseTests]);
 
 t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {
-  await takeSteps(t, tour.map(withDocker), onlyDocker);
+  await takeSteps(t, tour.map(withDocker), dockerOnlyShell);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });
 
@@ -172,9 +172,9 @@ runTests([...dockerFaultTests, ...chaosFaultTests, ...reconfigureTests]);
 
 t.test('the state is the same after all containers have exited and started', async (t) => {
   await cluster.kubelab('verdict', 'stop');
-  const configMapsBefore = await namesOf(cluster.kubectl, 'configmaps');
-  const lastIncident = async () => (await incidentsOf(cluster)).at(-1)?.title;
-  const incident = await lastIncident();
+  const configMapsBefore = await listNames(cluster.kubectl, 'configmaps');
+  const readLastIncident = async () => (await listIncidents(cluster)).at(-1)?.title;
+  const incident = await readLastIncident();
   const client = startHttpLoad('http://127.0.0.1:30080/', 150);
   t.teardown(client.stop);
   // A brief run tests only `down`, which also stops the containers.
@@ -186,14 +186,14 @@ t.test('the state is the same after all containers have exited and started', asy
     await cluster.compose(stopCommand);
     await cluster.compose(...(startCommand as [string]));
     await cluster.untilReady();
-    t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
+    t.strictSame(await listNames(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });
-    const readLossRecords = () => nodeLossRecords(cluster, loss?.id ?? 0);
+    const readLossRecords = () => readNodeLossRecords(cluster, nodeLoss?.id ?? 0);
     const traces = await until('history-0 has read its archive', readLossRecords, { timeoutMs: waitTimeoutMs });
-    t.has(traces, loss?.traces, 'the history of the lost node is kept');
-    const incidentAfter = await lastIncident();
+    t.has(traces, nodeLoss?.traces, 'the history of the lost node is kept');
+    const incidentAfter = await readLastIncident();
     t.equal(
       incidentAfter,
       stopCommand === 'down' ? incident : 'the whole cluster stopped unexpectedly',
@@ -205,19 +205,19 @@ t.test('the state is the same after all containers have exited and started', asy
 t.test('a second cluster of another size runs alongside the first, with docker-compose 1.29', async (t) => {
   // Uses a Compose project that has never run, like that of a new checkout.
   const env = {
-    ...onlyDocker.env,
+    ...dockerOnlyShell.env,
     COMPOSE_PROJECT_NAME: 'kubelab-e2e-large',
     KUBELAB_NET: await findFreeSubnet(),
   };
   const composeFileArgs = ['compose-file', '--nodes=3', '--members=5', 'large.yml'];
-  t.match(await run('./kubelab', composeFileArgs, { ...onlyDocker, env }), { code: 0 });
-  await mustRun('docker', ['compose', '--profile=tools', 'down', '--volumes'], { ...onlyDocker, env });
+  t.match(await run('./kubelab', composeFileArgs, { ...dockerOnlyShell, env }), { code: 0 });
+  await mustRun('docker', ['compose', '--profile=tools', 'down', '--volumes'], { ...dockerOnlyShell, env });
   const secondCluster = await createComposeCluster({
     project: 'kubelab-e2e-large',
     checkout: checkout.path,
     version: '1.29',
     prefix: '2',
-    env: { ...image, COMPOSE_FILE: 'large.yml', KUBELAB_AUDIT_POLICY: auditPolicy },
+    env: { ...imageEnv, COMPOSE_FILE: 'large.yml', KUBELAB_AUDIT_POLICY: auditPolicy },
   });
   t.teardown(secondCluster.remove);
   await secondCluster.compose('up', '--detach');
@@ -271,7 +271,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
 });
 
 t.test('no packet for a pod or a Service has left the clusters', async (t) => {
-  if (leaks === undefined) return void t.pass(t.name, { skip: 'needs root' });
+  if (leakCounter === undefined) return void t.pass(t.name, { skip: 'needs root' });
   const flows = [...leakedFlows].map(([flow, test]) => `${flow} during "${test}"`);
-  t.equal(await leaks.count(), 0, `leaked packets: ${flows.join('; ') || 'none'}`);
+  t.equal(await leakCounter.count(), 0, `leaked packets: ${flows.join('; ') || 'none'}`);
 });

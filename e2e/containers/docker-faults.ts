@@ -5,7 +5,7 @@ import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
 import { readCredentials, sendRequest } from '../src/direct.js';
-import { startHttpLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
+import { startHttpLoad, type Load, listNames, measureOutageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
@@ -26,7 +26,7 @@ interface Victim {
    * The container's name, or a role that `kubelab which` resolves, such as `leader` or `active scheduler`.
    */
   readonly target: string;
-  readonly ownNetwork: boolean;
+  readonly hasOwnNetwork: boolean;
 }
 
 /** A victim, with the Compose service to which its target currently resolves. */
@@ -40,9 +40,9 @@ async function buildDockerFaults(
   const services = victims.map(({ service }) => service);
   const composeAction = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
-  const ids = await Promise.all(services.map(cluster.containerIdOf));
+  const containerIds = await Promise.all(services.map(cluster.containerIdOf));
   // Use `docker start`, because `docker compose start` would first rerun the set-up container.
-  const start = () => docker('start', ...ids);
+  const start = () => docker('start', ...containerIds);
   const faults: DockerFault[] = [
     { title: 'kill', inject: composeAction('kill'), heal: start },
     { title: 'pause', inject: pauseAll, heal: composeAction('unpause') },
@@ -55,7 +55,7 @@ async function buildDockerFaults(
   if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
     faults.push({ title: 'restart', inject: composeAction('restart'), heal: async () => undefined });
   const networkEndpoints = await Promise.all(
-    victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => inspectAddress(cluster, service)),
+    victims.filter(({ hasOwnNetwork }) => hasOwnNetwork).map(({ service }) => inspectAddress(cluster, service)),
   );
   if (networkEndpoints.length === 0) return faults;
   const { network } = cluster;
@@ -83,13 +83,13 @@ export async function inspectAddress(
  * (deploy/healthy.sh).
  */
 export async function untilPausable(id: string): Promise<void> {
-  const isChecked = async () => {
+  const isPausable = async () => {
     const [{ State }] = JSON.parse(await docker('inspect', id));
     if (State.Health === undefined) return true;
     const hasPassed = State.Health.Log?.at(-1)?.ExitCode === 0;
     return hasPassed && (await docker('top', id, '-eo', 'pid,args')).includes('healthy.sh');
   };
-  await until('a health check runs', isChecked, { timeoutMs: waitTimeoutMs });
+  await until('a health check runs', isPausable, { timeoutMs: waitTimeoutMs });
 }
 
 export async function pause(cluster: ComposeCluster, service: string): Promise<void> {
@@ -100,7 +100,7 @@ export async function pause(cluster: ComposeCluster, service: string): Promise<v
 function victimOf(instance: Instance): Victim {
   const { kind, usesLeaderElection } = instance.description;
   const target = kind === 'etcd-raft' ? 'leader' : usesLeaderElection ? `active ${kind}` : instance.name;
-  return { target, ownNetwork: machineOf(instance) === undefined };
+  return { target, hasOwnNetwork: machineOf(instance) === undefined };
 }
 
 const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
@@ -109,8 +109,8 @@ const victims: readonly Victim[] = [
   ...descriptions
     .flatMap((kind) => instances.find(({ description }) => description === kind) ?? [])
     .map(victimOf),
-  { target: 'machine-2', ownNetwork: true },
-  { target: 'supervisor', ownNetwork: true },
+  { target: 'machine-2', hasOwnNetwork: true },
+  { target: 'supervisor', hasOwnNetwork: true },
 ];
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
@@ -120,9 +120,9 @@ const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|s
 const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
 const victimGroups: readonly (readonly Victim[])[] = [
   ...victims
-    .filter(({ target }) => ![...groupedKinds, ...testedElsewhere].some((kinds) => kinds.test(target)))
+    .filter(({ target }) => ![...groupedKinds, ...testedElsewhere].some((kindPattern) => kindPattern.test(target)))
     .map((victim) => [victim]),
-  ...groupedKinds.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
+  ...groupedKinds.map((kindPattern) => victims.filter(({ target }) => kindPattern.test(target))),
 ];
 const isRole = ({ target }: Victim) => target === 'leader' || target.startsWith('active ');
 
@@ -145,7 +145,7 @@ export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Lo
 }
 
 function untilResumed(description: string, load: Load, sinceMs: number): Promise<unknown> {
-  return until(`${description} go on`, async () => outageMs(load, sinceMs) < waitTimeoutMs, {
+  return until(`${description} go on`, async () => measureOutageMs(load, sinceMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
 }
@@ -173,11 +173,11 @@ const perKindTests = victimGroups.map(
       const outages: string[] = [];
       for (const { title, inject, heal } of await buildDockerFaults(cluster, resolvedVictims)) {
         await inject();
-        const injectedMs = performance.now();
+        const injectedAtMs = performance.now();
         // endpoint-0 and load-balancer-0 hold the published ports and have no standby, so an outage is
         // expected.
-        if (!isTargeted('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedMs);
-        if (!isTargeted('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedMs);
+        if (!isTargeted('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedAtMs);
+        if (!isTargeted('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedAtMs);
         // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
         for (const { target, service } of resolvedVictims.filter(isRole))
           if ((title === 'kill' || target === 'leader') && title !== 'restart')
@@ -189,12 +189,12 @@ const perKindTests = victimGroups.map(
           untilResumed('writes', writes, healedAtMs),
           untilResumed('requests', requests, healedAtMs),
         ]);
-        outages.push(`${title} ${Math.round(outageMs(writes, injectedMs))} ms`);
+        outages.push(`${title} ${Math.round(measureOutageMs(writes, injectedAtMs))} ms`);
       }
       await writes.stop();
-      const stored = await namesOf(cluster.kubectl, 'configmaps');
-      const lost = writes.attempts.filter(({ ok, what }) => ok && !stored.has(what));
-      t.strictSame(lost, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
+      const stored = await listNames(cluster.kubectl, 'configmaps');
+      const lostWrites = writes.attempts.filter(({ ok, what }) => ok && !stored.has(what));
+      t.strictSame(lostWrites, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
       await untilEchoRuns(cluster);
       // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
@@ -204,24 +204,24 @@ const perKindTests = victimGroups.map(
   }),
 );
 
-const longPartition: ClusterTest = {
+const longPartitionTest: ClusterTest = {
   title: 'a node that stays disconnected becomes NotReady, its pods move, and it comes back',
   run: async (t, cluster) => {
-    const { kubectl, network, net } = cluster;
+    const { kubectl, network, subnetPrefix } = cluster;
     const machine = await cluster.containerIdOf('machine-2');
     await kubectl('rollout', 'restart', 'deployment/echo');
     await kubectl('rollout', 'status', 'deployment/echo');
     // Old pods that are still terminating would be counted below.
-    const hasThreePods = async () => (await namesOf(kubectl, 'pods', '-l', 'app=echo')).size === 3;
+    const hasThreePods = async () => (await listNames(kubectl, 'pods', '-l', 'app=echo')).size === 3;
     await until('the old pods are gone', hasThreePods, { timeoutMs: waitTimeoutMs });
     const podsOn = (node: string) =>
-      namesOf(kubectl, 'pods', '-l', 'app=echo', `--field-selector=spec.nodeName=${node}`);
+      listNames(kubectl, 'pods', '-l', 'app=echo', `--field-selector=spec.nodeName=${node}`);
     t.not((await podsOn('node-2')).size, 0);
     await docker('network', 'disconnect', network, machine);
     const haveMoved = async () => (await podsOn('node-1')).size === 3;
     await until('three pods are on node-1', haveMoved, { timeoutMs: 2 * waitTimeoutMs, everyMs: 1_000 });
     t.match(await kubectl('get', 'node', 'node-2'), ' NotReady ');
-    await docker('network', 'connect', '--ip', `${net}.102`, network, machine);
+    await docker('network', 'connect', '--ip', `${subnetPrefix}.102`, network, machine);
     await kubectl('wait', '--for=condition=Ready', 'node/node-2', `--timeout=${waitTimeoutMs}ms`);
     await untilEchoRuns(cluster);
     await untilClean(cluster);
@@ -231,4 +231,4 @@ const longPartition: ClusterTest = {
 /**
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  */
-export const dockerFaultTests: readonly ClusterTest[] = isBrief ? perKindTests : [...perKindTests, longPartition];
+export const dockerFaultTests: readonly ClusterTest[] = isBrief ? perKindTests : [...perKindTests, longPartitionTest];

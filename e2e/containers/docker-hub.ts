@@ -12,22 +12,22 @@ import type { ComposeCluster } from './compose-cluster.js';
  * binaries. The mock listens on the host's address in the cluster network. Returns a function that stops the
  * mock.
  */
-export async function mockDockerHub({ net, dataFolder }: ComposeCluster): Promise<() => Promise<void>> {
-  const layout = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
-  writeLayout(layout, { 'library/nginx': nginxImage });
-  const registry = await serveLayout(layout);
-  rmSync(layout, { recursive: true });
+export async function mockDockerHub({ subnetPrefix, dataFolder }: ComposeCluster): Promise<() => Promise<void>> {
+  const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
+  writeLayout(layoutFolder, { 'library/nginx': nginxImage });
+  const registry = await serveLayout(layoutFolder);
+  rmSync(layoutFolder, { recursive: true });
   const sockets = new Set<Socket>();
   const tcpProxy = createServer((client) => {
     sockets.add(client);
     // Connection errors are ignored here, because the kubelet reports them as a failed image pull.
     pipeline(client, connect(Number(registry.host.split(':')[1]), '127.0.0.1'), client, () => undefined);
   });
-  await new Promise<void>((listening) => tcpProxy.listen(0, `${net}.1`, listening));
+  await new Promise<void>((resolve) => tcpProxy.listen(0, `${subnetPrefix}.1`, resolve));
   const address = tcpProxy.address();
   const port = typeof address === 'object' ? address?.port : undefined;
   mkdirSync(join(dataFolder, 'certs.d/docker.io'), { recursive: true });
-  writeFileSync(join(dataFolder, 'certs.d/docker.io/hosts.toml'), `server = "http://${net}.1:${port}"\n`);
+  writeFileSync(join(dataFolder, 'certs.d/docker.io/hosts.toml'), `server = "http://${subnetPrefix}.1:${port}"\n`);
   return async () => {
     tcpProxy.close();
     for (const socket of sockets) socket.destroy();

@@ -2,14 +2,14 @@
 
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { isBrief } from '../src/brief.js';
-import { namesOf } from '../src/load.js';
+import { listNames } from '../src/load.js';
 import { sleep, until } from '../src/run.js';
 import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
 import { configMapWriter, pause } from './docker-faults.js';
 
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const writeEveryMs = 100;
-const kills = 20;
+const killCount = 20;
 /**
  * The README promises that pods of a killed node are replaced in 10 to 12 s. The limit is well below the 35 s
  * that it takes if a node merely stops responding.
@@ -35,7 +35,7 @@ const reportedOutageTest: ClusterTest = {
     const sinceMs = Date.now();
     await pause(cluster, leader);
     const successesBefore = servedAtMs.length;
-    const isServed = async () => servedAtMs.length > successesBefore + 20;
+    const haveWritesResumed = async () => servedAtMs.length > successesBefore + 20;
     const findIncident = async () => {
       const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
       return incidents.findLast(
@@ -43,45 +43,45 @@ const reportedOutageTest: ClusterTest = {
       );
     };
     try {
-      await until('writes succeed again', isServed, waitOptions);
+      await until('writes succeed again', haveWritesResumed, waitOptions);
       clearInterval(writing);
       await until('a story names the leader', findIncident, { ...waitOptions, everyMs: 500 });
     } finally {
       await cluster.compose('unpause', leader);
     }
-    const observedMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
+    const observedOutageMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
     const reportedEffect = () => findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
     const { noWrites } = await until('the story has an effect', reportedEffect, waitOptions);
     const reportedMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
     t.ok(
-      Math.abs(reportedMs - observedMs) <= Math.max(1_000, observedMs / 10),
-      `told: ${Math.round(reportedMs)} ms, seen: ${observedMs} ms`,
+      Math.abs(reportedMs - observedOutageMs) <= Math.max(1_000, observedOutageMs / 10),
+      `told: ${Math.round(reportedMs)} ms, seen: ${observedOutageMs} ms`,
     );
     await cluster.untilReady();
   },
 };
 
-const killedMachines: ClusterTest = {
-  title: `the pod of a killed machine is replaced in time, in ${kills} of ${kills} kills`,
+const killedMachineTest: ClusterTest = {
+  title: `the pod of a killed machine is replaced in time, in ${killCount} of ${killCount} kills`,
   run: async (t, cluster) => {
     const { kubectl } = cluster;
     await kubectl('create', 'deployment', 'mover', '--image=kubelab/echo');
     t.teardown(() => kubectl('delete', 'deployment', 'mover'));
     const podListArgs = ['pods', '--selector=app=mover'];
-    const onlyPod = async () => {
+    const findSolePod = async () => {
       const [pod, secondPod] = (await kubectl.json('get', ...podListArgs)).items();
       return secondPod === undefined && pod?.at('status.phase') === 'Running' && pod;
     };
-    for (let kill = 1; kill <= kills; kill += 1) {
-      const node = String((await until('one pod runs', onlyPod, waitOptions)).at('spec.nodeName'));
-      const machine = await cluster.containerIdOf(node.replace('node', 'machine'));
-      await docker('kill', machine);
-      const killedMs = performance.now();
+    for (let killNumber = 1; killNumber <= killCount; killNumber += 1) {
+      const node = String((await until('one pod runs', findSolePod, waitOptions)).at('spec.nodeName'));
+      const containerId = await cluster.containerIdOf(node.replace('node', 'machine'));
+      await docker('kill', containerId);
+      const killedAtMs = performance.now();
       await sleep(9_000);
-      await until('there is a new pod', async () => (await namesOf(kubectl, ...podListArgs)).size > 1, waitOptions);
-      const tookMs = Math.round(performance.now() - killedMs);
-      t.ok(tookMs < replacedMsMax, `kill ${kill}, of ${node}: ${tookMs} ms`);
-      await docker('start', machine);
+      await until('there is a new pod', async () => (await listNames(kubectl, ...podListArgs)).size > 1, waitOptions);
+      const tookMs = Math.round(performance.now() - killedAtMs);
+      t.ok(tookMs < replacedMsMax, `kill ${killNumber}, of ${node}: ${tookMs} ms`);
+      await docker('start', containerId);
       await cluster.untilReady();
     }
   },
@@ -89,5 +89,5 @@ const killedMachines: ClusterTest = {
 
 export const failoverTests: readonly ClusterTest[] = [
   reportedOutageTest,
-  ...(isBrief ? [] : [killedMachines]),
+  ...(isBrief ? [] : [killedMachineTest]),
 ];

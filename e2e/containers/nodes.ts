@@ -40,7 +40,7 @@ function fetchFromPod({ kubectl }: ComposeCluster, pod: string, url: string): Pr
   return kubectl('exec', pod, '--', 'node', '-e', script, url);
 }
 
-const isolation: ClusterTest = {
+const isolationTest: ClusterTest = {
   title: "containers start under Docker's seccomp filter, also with namespaces that runc does not make",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
@@ -57,7 +57,7 @@ const isolation: ClusterTest = {
   },
 };
 
-const limits: ClusterTest = {
+const limitsTest: ClusterTest = {
   title: 'a pod reads its own limits, and an Event names a capability that the node lacks',
   run: async (t, cluster) => {
     const resources = { limits: { cpu: '900m', memory: '256Mi' } };
@@ -71,21 +71,21 @@ const limits: ClusterTest = {
   },
 };
 
-const network: ClusterTest = {
+const networkTest: ClusterTest = {
   title: 'pods keep their addresses among each other, and reach other networks as their node',
   run: async (t, cluster) => {
-    const outside = createServer((request, response) => void response.end(request.socket.remoteAddress));
-    await new Promise<void>((listening) => outside.listen(0, `${cluster.net}.1`, listening));
-    t.teardown(() => outside.close());
+    const externalServer = createServer((request, response) => void response.end(request.socket.remoteAddress));
+    await new Promise<void>((resolve) => externalServer.listen(0, `${cluster.subnetPrefix}.1`, resolve));
+    t.teardown(() => externalServer.close());
     await startPods(t, cluster, {
       client: { nodeName: 'node-1', dnsPolicy: 'Default', containers: [echoContainer] },
       server: { nodeName: 'node-2', containers: [{ name: 'main', image: 'nginx' }] },
     });
-    const { port } = propertiesOf(outside.address());
-    t.equal(await fetchFromPod(cluster, 'client', `http://${cluster.net}.1:${port}`), `${cluster.net}.101\n`);
-    const lookUp = "dns.promises.resolve4('machine-2').then(console.log)";
-    const resolvedIps = await cluster.kubectl('exec', 'client', '--', 'node', '-e', lookUp);
-    t.match(resolvedIps, `${cluster.net}.102`, "with dnsPolicy Default, a pod resolves its node's names");
+    const { port } = propertiesOf(externalServer.address());
+    t.equal(await fetchFromPod(cluster, 'client', `http://${cluster.subnetPrefix}.1:${port}`), `${cluster.subnetPrefix}.101\n`);
+    const lookupScript = "dns.promises.resolve4('machine-2').then(console.log)";
+    const resolvedIps = await cluster.kubectl('exec', 'client', '--', 'node', '-e', lookupScript);
+    t.match(resolvedIps, `${cluster.subnetPrefix}.102`, "with dnsPolicy Default, a pod resolves its node's names");
     const url = `http://${await readPodField(cluster, 'server', 'status.podIP')}`;
     t.match(await fetchFromPod(cluster, 'client', url), 'Welcome to nginx');
     const source = await readPodField(cluster, 'client', 'status.podIP');
@@ -94,7 +94,7 @@ const network: ClusterTest = {
 
     const machine = await cluster.containerIdOf('machine-1');
     await docker('network', 'disconnect', cluster.network, machine);
-    await docker('network', 'connect', '--ip', `${cluster.net}.101`, cluster.network, machine);
+    await docker('network', 'connect', '--ip', `${cluster.subnetPrefix}.101`, cluster.network, machine);
     await t.resolves(until('the routes are back', () => fetchFromPod(cluster, 'client', url), waitOptions));
     await cluster.untilReady();
   },
@@ -128,16 +128,16 @@ const podFaults: ClusterTest = {
   },
 };
 
-const images: ClusterTest = {
+const imagesTest: ClusterTest = {
   title: 'all nodes have the images that kubelab loads and pulls, from a container and from the machine',
   run: async (t, cluster) => {
-    const layout = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
-    t.teardown(() => rmSync(layout, { recursive: true }));
-    writeLayout(layout, { 'greeter:1': greeterImage });
-    t.equal(await cluster.kubelab('image', 'load', layout), 'Loaded image: greeter:1\n');
-    const piped = ['-c', 'tar -cC "$1" . | ./kubelab image load - --name greeter:2', 'sh', layout];
-    const inCheckout = { cwd: cluster.checkout, env: cluster.env };
-    t.equal(await mustRun('sh', piped, inCheckout), 'Loaded image: greeter:2\n');
+    const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
+    t.teardown(() => rmSync(layoutFolder, { recursive: true }));
+    writeLayout(layoutFolder, { 'greeter:1': greeterImage });
+    t.equal(await cluster.kubelab('image', 'load', layoutFolder), 'Loaded image: greeter:1\n');
+    const piped = ['-c', 'tar -cC "$1" . | ./kubelab image load - --name greeter:2', 'sh', layoutFolder];
+    const shellOptions = { cwd: cluster.checkout, env: cluster.env };
+    t.equal(await mustRun('sh', piped, shellOptions), 'Loaded image: greeter:2\n');
     const greeterSpec = (nodeName: string, image: string) => ({
       nodeName,
       containers: [{ name: 'main', image, imagePullPolicy: 'Never' }],
@@ -149,9 +149,9 @@ const images: ClusterTest = {
     await cluster.kubelab('image', 'rm', 'greeter:1', 'greeter:2');
     t.match(await cluster.kubectl('exec', 'second', '--', 'cat', '/etc/greeting'), 'hello from the image');
     t.equal(await cluster.kubelab('image', 'pull', 'nginx'), 'Pulled image: nginx:latest\n');
-    const { stdout: listed } = await cluster.wrapper(['images']);
-    t.match(listed, /^nginx +latest .* registry$/m);
-    t.notMatch(listed, 'greeter');
+    const { stdout: imageList } = await cluster.wrapper(['images']);
+    t.match(imageList, /^nginx +latest .* registry$/m);
+    t.notMatch(imageList, 'greeter');
   },
 };
 
@@ -167,8 +167,8 @@ const registryConfig: ClusterTest = {
     await t.rejects(pull(), { message: `${shownPath}: server = "http://host.docker.internal:1"` });
     writeFileSync(join(folder, 'localhost_1_/hosts.toml'), 'server =', { mode: 0o600 });
     await t.rejects(pull(), { message: ` ${shownPath}, line 1` });
-    const lookUp = ['exec', await cluster.containerIdOf('node-1'), 'getent', 'hosts', 'host.docker.internal'];
-    t.match(await run('docker', lookUp), { code: 0 });
+    const lookupArgs = ['exec', await cluster.containerIdOf('node-1'), 'getent', 'hosts', 'host.docker.internal'];
+    t.match(await run('docker', lookupArgs), { code: 0 });
   },
 };
 
@@ -181,9 +181,9 @@ const nodeFailureTest: ClusterTest = {
     });
     const url = `http://${await readPodField(cluster, 'victim', 'status.podIP')}:8080/healthz`;
     const untilRecovered = async (restarts: number) => {
-      const isCounted = async () =>
+      const hasRestartCount = async () =>
         (await readPodField(cluster, 'victim', 'status.containerStatuses.0.restartCount')) === restarts;
-      await until(`the pod has ${restarts} restarts`, isCounted, waitOptions);
+      await until(`the pod has ${restarts} restarts`, hasRestartCount, waitOptions);
       await until('it answers', () => fetchFromPod(cluster, 'witness', url), waitOptions);
       await cluster.untilReady();
     };
@@ -213,11 +213,11 @@ const nodeFailureTest: ClusterTest = {
 
 /** These tests need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
 export const nodeTests: readonly ClusterTest[] = [
-  isolation,
-  limits,
+  isolationTest,
+  limitsTest,
   podFaults,
-  network,
-  images,
+  networkTest,
+  imagesTest,
   registryConfig,
   nodeFailureTest,
 ];

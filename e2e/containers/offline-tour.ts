@@ -43,10 +43,10 @@ export async function takeTourWithDashboard(
   const afterKillsIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
   const restart = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
   await takeSteps(t, dockerTour.slice(0, afterKillsIndex), shell);
-  const minute = sleep(afterKillsMs);
+  const lookupDelay = sleep(afterKillsMs);
   await takeSteps(t, dockerTour.slice(afterKillsIndex, restart), shell);
   const { page, close } = await openDashboard(cluster);
-  await minute;
+  await lookupDelay;
   const client = startHttpLoad('http://127.0.0.1:30081/', 500);
   try {
     await page.reload();

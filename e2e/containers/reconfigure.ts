@@ -2,7 +2,7 @@
 
 import type { Test } from 'tap';
 import { isBrief } from '../src/brief.js';
-import { namesOf } from '../src/load.js';
+import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
@@ -21,7 +21,7 @@ async function startTimesOf({ compose }: ComposeCluster): Promise<Record<string,
   return Object.fromEntries(lines.filter((line) => /^\S+-\d+ /.test(line)).map((line) => line.split(' ')));
 }
 
-const membersIn = (status: string) => status.match(/^etcd-raft-\d+(?= +running)/gm);
+const parseRunningMembers = (status: string) => status.match(/^etcd-raft-\d+(?= +running)/gm);
 const volumeOf = ({ env }: ComposeCluster, name: string) => `${env.COMPOSE_PROJECT_NAME}_${name}`;
 
 const resizeTest: ClusterTest = {
@@ -64,16 +64,16 @@ const resizeTest: ClusterTest = {
     await expectChange(t, cluster, 'finish', 'all changes are complete');
 
     const status = await cluster.untilReady();
-    t.strictSame(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
-    t.strictSame([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
+    t.strictSame(parseRunningMembers(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
+    t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
-    const { 'cloud-controller-manager-2': moved, ...otherStartTimes } = await startTimesOf(cluster);
-    t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
+    const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } = await startTimesOf(cluster);
+    t.ok(movedStartTime, 'node-3 has taken the cloud-controller-manager of node-1');
     t.has(startTimesAfterAdd, otherStartTimes, 'the other containers kept running');
     t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();
-    const stored = await namesOf(kubectl, 'configmaps');
+    const stored = await listNames(kubectl, 'configmaps');
     t.strictSame(
       writes.attempts.filter(({ ok, what }) => ok && !stored.has(what)),
       [],
@@ -84,7 +84,7 @@ const resizeTest: ClusterTest = {
   },
 };
 
-const losesTwoDisks: ClusterTest = {
+const restoreTest: ClusterTest = {
   title: 'a backup brings the cluster back after two of three members have lost their volumes',
   run: async (t, cluster) => {
     const { kubectl, kubelab, compose } = cluster;
@@ -98,17 +98,17 @@ const losesTwoDisks: ClusterTest = {
     await kubelab('verdict', 'stop');
     await kubectl('create', 'configmap', 'after-backup');
 
-    const lost = ['etcd-raft-2', 'etcd-raft-3'];
-    await compose('rm', '--stop', '--force', ...lost);
-    await docker('volume', 'rm', ...lost.map((name) => volumeOf(cluster, name)));
-    await compose('up', '--detach', '--no-deps', ...lost);
+    const lostMembers = ['etcd-raft-2', 'etcd-raft-3'];
+    await compose('rm', '--stop', '--force', ...lostMembers);
+    await docker('volume', 'rm', ...lostMembers.map((name) => volumeOf(cluster, name)));
+    await compose('up', '--detach', '--no-deps', ...lostMembers);
     const reportsLoss = async () =>
       /the data of .* is lost.* restore FILE/.test((await cluster.wrapper(['status'])).stdout);
     await until('status reports the lost data', reportsLoss, { timeoutMs: waitTimeoutMs });
     const { code, stderr } = await cluster.wrapper(['restore', 'lab.tar', '--yes']);
     t.equal(code, 0, 'the restore succeeds', { stderr });
     await cluster.untilReady();
-    const stored = await namesOf(kubectl, 'configmaps');
+    const stored = await listNames(kubectl, 'configmaps');
     t.strictSame(
       acknowledgedWrites.filter(({ what }) => !stored.has(what)),
       [],
@@ -125,7 +125,7 @@ const losesTwoDisks: ClusterTest = {
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  * Afterwards, some components have different names.
  */
-export const reconfigureTests: readonly ClusterTest[] = [resizeTest, losesTwoDisks];
+export const reconfigureTests: readonly ClusterTest[] = [resizeTest, restoreTest];
 
 /** This test needs a cluster whose COMPOSE_FILE is set in the shell. */
 export const replacesDamagedMember: ClusterTest = {

@@ -32,23 +32,23 @@ const recoversAfter = (command: string): ClusterTest => ({
  * Tests a command that needs a manual repair. A node's containers share the network of a `machine-N`
  * container, and Docker cannot reattach them when that container is recreated.
  */
-const isRepairedAfter = (command: string): ClusterTest => ({
+const repairHintTest = (command: string): ClusterTest => ({
   title: `status prints one command that repairs the cluster after: ${command}`,
   run: async (t, cluster) => {
     await shell(cluster, command);
-    const onlyCommand = async () => {
+    const findSuggestedCommand = async () => {
       const { stdout } = await cluster.wrapper(['status']);
       const [suggestion, ...otherSuggestions] = stdout.match(/docker compose [^']+/g) ?? [];
       if (suggestion === undefined || otherSuggestions.length > 0) throw new Error(stdout);
       return suggestion;
     };
-    await shell(cluster, await until('status prints one command', onlyCommand, { timeoutMs: waitTimeoutMs }));
+    await shell(cluster, await until('status prints one command', findSuggestedCommand, { timeoutMs: waitTimeoutMs }));
     await t.resolves(untilRecovered(cluster));
   },
 });
 
 /** Tests each restart command on one service of each kind. docker-faults.ts covers `stop` and `start`. */
-function matrix(): ClusterTest[] {
+function perServiceTests(): ClusterTest[] {
   const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
   const components = descriptions.flatMap(
     (kind) => instances.find(({ description }) => description === kind)?.name ?? [],
@@ -65,13 +65,13 @@ function matrix(): ClusterTest[] {
   ];
   return [
     ...commands.map(recoversAfter),
-    isRepairedAfter(`docker compose rm -sf dns-0 && ${recreate} --no-deps machine-1 machine-2`),
+    repairHintTest(`docker compose rm -sf dns-0 && ${recreate} --no-deps machine-1 machine-2`),
   ];
 }
 
 /** These tests need examples/echo.yaml. */
 export const restartTests: readonly ClusterTest[] = [
   recoversAfter('docker compose restart'),
-  isRepairedAfter(`${recreate} machine-2`),
-  ...(isBrief ? [] : matrix()),
+  repairHintTest(`${recreate} machine-2`),
+  ...(isBrief ? [] : perServiceTests()),
 ];

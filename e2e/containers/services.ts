@@ -53,7 +53,7 @@ const kubectl = (cluster: ComposeCluster, ...args: readonly string[]) =>
 /**
  * Returns the number of the node whose cloud-controller-manager is active and therefore serves the Ingress.
  */
-async function ingressMachine({ kubectl }: ComposeCluster): Promise<number> {
+async function findIngressNode({ kubectl }: ComposeCluster): Promise<number> {
   const lease = await kubectl.json('get', 'lease', 'cloud-controller-manager', '-n', 'kube-system');
   return lease.at('spec.holderIdentity') === 'cloud-controller-manager-0' ? 1 : 2;
 }
@@ -127,13 +127,13 @@ export const serviceTests: readonly ClusterTest[] = [
   {
     title: 'Services answer while the machine of the Ingress is disconnected',
     run: async (t, cluster) => {
-      const nodeNumber = await ingressMachine(cluster);
+      const nodeNumber = await findIngressNode(cluster);
       const container = await cluster.containerIdOf(`machine-${nodeNumber}`);
       await docker('network', 'disconnect', cluster.network, container);
       try {
         t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMs)} ms`);
       } finally {
-        await docker('network', 'connect', `--ip=${cluster.net}.${100 + nodeNumber}`, cluster.network, container);
+        await docker('network', 'connect', `--ip=${cluster.subnetPrefix}.${100 + nodeNumber}`, cluster.network, container);
         await cluster.untilReady();
       }
       await untilServed(cluster, 'after the machine is back', waitTimeoutMs);
@@ -146,7 +146,7 @@ export const serviceTests: readonly ClusterTest[] = [
         await kubectl(cluster, 'delete', 'services,ingresses', '--all');
         await cluster.kubectl('delete', 'namespace', namespace, '--wait=false');
       });
-      const machine = `machine-${await ingressMachine(cluster)}`;
+      const machine = `machine-${await findIngressNode(cluster)}`;
       await cluster.compose('kill', machine);
       try {
         t.pass(`after ${await untilServed(cluster, `without ${machine}`, recoveryMs)} ms`);

@@ -16,7 +16,7 @@ import { mustRun } from '../src/run.js';
 export interface WindowsCheckout {
   readonly path: string;
   /** A PATH with the programs of this machine, but without Node.js, npm and kubectl. */
-  readonly onlyDocker: string;
+  readonly dockerOnlyPath: string;
   remove(): void;
 }
 
@@ -41,7 +41,7 @@ export async function windowsCheckout(): Promise<WindowsCheckout> {
   }
   return {
     path,
-    onlyDocker: linkProgramsExcept(/^(node(js)?|np[mx]|corepack|kubectl.*)$/, join(folder, 'bin')),
+    dockerOnlyPath: linkProgramsExcept(/^(node(js)?|np[mx]|corepack|kubectl.*)$/, join(folder, 'bin')),
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };
 }

@@ -8,7 +8,7 @@ import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
 
 const watch = 'kubectl get leases --all-namespaces --watch';
 
-const idleContainer: ClusterTest = {
+const idleContainerTest: ClusterTest = {
   title: './kubelab reuses the idle container, leaves no process in it, and works without it',
   run: async (t, cluster) => {
     const container = await cluster.containerIdOf('cli');
@@ -32,4 +32,4 @@ const idleContainer: ClusterTest = {
   },
 };
 
-export const wrapperTests: readonly ClusterTest[] = [idleContainer];
+export const wrapperTests: readonly ClusterTest[] = [idleContainerTest];

@@ -11,7 +11,7 @@ import { mustRun, run, runInBackground, until } from '../src/run.js';
 const succeeding = "setInterval(() => console.log('kubelab ok'), 100);";
 const exitOnSigterm = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
 const scriptContainer = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
-const job = (code: string) => ({
+const makeClientJob = (code: string) => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name: 'client' },
@@ -42,7 +42,7 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
   ['exits early', { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
   [
     'ignores SIGTERM',
-    { client: { job: job(`${succeeding} process.on('SIGTERM', () => {})`) } },
+    { client: { job: makeClientJob(`${succeeding} process.on('SIGTERM', () => {})`) } },
     1,
     /hung or ignored/,
   ],
@@ -79,7 +79,7 @@ export async function checkGuards(t: Test): Promise<void> {
     timeout: '2m',
   };
   await writeFile(scenarioFile, JSON.stringify({ ...baseScenario, ...setupScenario }));
-  const kept = runInBackground(process.execPath, [
+  const clusterProcess = runInBackground(process.execPath, [
     kubelabEntry,
     'test',
     '--scenario',
@@ -91,20 +91,20 @@ export async function checkGuards(t: Test): Promise<void> {
   try {
     const dataDirectory = await until(
       'the cluster is kept',
-      async () => /--data (\S+)/.exec(kept.output().stderr)?.[1],
+      async () => /--data (\S+)/.exec(clusterProcess.output().stderr)?.[1],
       { timeoutMs: 180_000 },
     );
-    const kubelab = [kubelabEntry, '--data', dataDirectory];
-    for (const [name, fields, code, output] of cases) {
+    const kubelabArgs = [kubelabEntry, '--data', dataDirectory];
+    for (const [name, fields, code, expectedOutput] of cases) {
       await writeFile(scenarioFile, JSON.stringify({ ...baseScenario, ...fields }));
-      const result = await run(process.execPath, [...kubelab, 'scenario', 'run', scenarioFile], {
+      const result = await run(process.execPath, [...kubelabArgs, 'scenario', 'run', scenarioFile], {
         timeoutMs: 120_000,
       });
       t.equal(result.code, code, `${name}: exit code ${code}`, result);
-      t.match(result.stdout + result.stderr, output, `${name}: the reason`);
+      t.match(result.stdout + result.stderr, expectedOutput, `${name}: the reason`);
     }
     const remainingObjects = await mustRun(process.execPath, [
-      ...kubelab,
+      ...kubelabArgs,
       'kubectl',
       'get',
       'pods,secrets',
@@ -113,7 +113,7 @@ export async function checkGuards(t: Test): Promise<void> {
     ]);
     t.match(remainingObjects, /^(pod\/web-\S+\n){2}$/, 'the scenarios leave no objects behind');
   } finally {
-    await kept.interrupt();
+    await clusterProcess.interrupt();
   }
   t.strictSame(await readdir(folder), ['test.json'], 'Ctrl-C removes the cluster');
 }

@@ -8,7 +8,7 @@ import t, { type Test } from 'tap';
 import { createComposeCluster, waitTimeoutMs } from '../containers/compose-cluster.js';
 import { untilEchoRuns } from '../containers/echo-and-verdict.js';
 import { root } from '../src/cluster.js';
-import { judge } from '../src/incident-judge.js';
+import { compareWithClient } from '../src/incident-judge.js';
 import { sleep, until } from '../src/run.js';
 import { type Client, startClients } from './clients.js';
 import { type MatrixRow, matrixRows } from './rows.js';
@@ -59,7 +59,7 @@ async function runRow(t: Test, row: MatrixRow): Promise<void> {
   await untilServed(clients);
   const period = { fromMs, toMs: Date.now() };
   await sleep(settleMs);
-  const incidents = await incidentsSince(fromMs);
+  const incidents = await fetchIncidentsSince(fromMs);
   const reportedSubjects = incidents.flatMap((incident) => incident.subjects);
   t.strictSame(
     subjects.filter((subject) => !reportedSubjects.includes(subject)),
@@ -68,7 +68,7 @@ async function runRow(t: Test, row: MatrixRow): Promise<void> {
   );
   const timelines = incidents.flatMap(({ effect }) => effect?.timelines ?? []);
   for (const client of clients) {
-    const { summary, problems } = judge(client, timelines, period);
+    const { summary, problems } = compareWithClient(client, timelines, period);
     t.strictSame(problems, [], summary);
   }
   if (t.passing()) return;
@@ -96,7 +96,7 @@ async function untilServed(clients: readonly Client[]): Promise<void> {
   await until('all clients are served', areServed, { timeoutMs: waitTimeoutMs });
 }
 
-async function incidentsSince(sinceMs: number): Promise<Incident[]> {
+async function fetchIncidentsSince(sinceMs: number): Promise<Incident[]> {
   const allIncidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
   const recent = allIncidents.filter(({ lastMs }) => lastMs >= sinceMs);
   return Promise.all(

@@ -7,10 +7,10 @@ import { inspectAddress, untilPausable } from '../containers/docker-faults.js';
 export interface MatrixRow {
   /** For example `kill-apiserver-one`, `pause-machine-all`, `fault-power-off` */
   readonly name: string;
-  inject(cluster: ComposeCluster): Promise<Injected>;
+  inject(cluster: ComposeCluster): Promise<InjectedFault>;
 }
 
-interface Injected {
+interface InjectedFault {
   /** The components or faults that the incident reports must name. */
   readonly subjects: readonly string[];
   heal(): Promise<unknown>;
@@ -28,12 +28,12 @@ interface ContainerType {
 const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
 const containerTypes: readonly ContainerType[] = [
   ...descriptions.map(({ kind, usesLeaderElection }) => {
-    const ofKind = instances.filter(({ description }) => description.kind === kind);
+    const kindInstances = instances.filter(({ description }) => description.kind === kind);
     const activeRole = usesLeaderElection ? `active ${kind}` : undefined;
     return {
       kind,
-      services: ofKind.map(({ name }) => name),
-      hasOwnNetwork: ofKind.every((instance) => machineOf(instance) === undefined),
+      services: kindInstances.map(({ name }) => name),
+      hasOwnNetwork: kindInstances.every((instance) => machineOf(instance) === undefined),
       role: kind === 'etcd-raft' ? 'leader' : activeRole,
     };
   }),
@@ -41,7 +41,7 @@ const containerTypes: readonly ContainerType[] = [
   { kind: 'supervisor', services: ['supervisor'], hasOwnNetwork: true },
 ];
 
-type DockerAction = (cluster: ComposeCluster, services: readonly string[]) => Promise<Injected['heal']>;
+type DockerAction = (cluster: ComposeCluster, services: readonly string[]) => Promise<InjectedFault['heal']>;
 
 const dockerActions: Readonly<Record<string, DockerAction>> = {
   kill: async (cluster, services) => {
@@ -72,8 +72,8 @@ function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType)
     ['one', 'all'].slice(0, services.length).map((extent) => ({
       name: `${verb}-${kind}-${extent}`,
       inject: async (cluster) => {
-        const one = role ? [(await cluster.kubelab('which', role)).trim()] : services.slice(0, 1);
-        const targets = extent === 'all' ? services : one;
+        const singleTarget = role ? [(await cluster.kubelab('which', role)).trim()] : services.slice(0, 1);
+        const targets = extent === 'all' ? services : singleTarget;
         const subjects = targets.map((service) => `component/${service.replace('machine', 'node')}`);
         return { subjects, heal: await runAction(cluster, targets) };
       },

@@ -44,8 +44,8 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
   });
   const page = await context.newPage();
   page.setDefaultTimeout(waitTimeoutMs);
-  const link = (await cluster.kubelab('dashboard')).trim();
-  const { host, origin } = new URL(link);
+  const signInLink = (await cluster.kubelab('dashboard')).trim();
+  const { host, origin } = new URL(signInLink);
   const externalRequests: string[] = [];
   const errors: string[] = [];
   page.on('request', (request) => {
@@ -56,7 +56,7 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
   page.on('console', (message) => {
     if (/Content Security Policy/.test(message.text())) errors.push(message.text());
   });
-  await page.goto(link);
+  await page.goto(signInLink);
   await page.waitForSelector('.nav');
   return {
     page,

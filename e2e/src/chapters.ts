@@ -6,7 +6,7 @@ import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import { readCourseFile, type RunLine } from './course.js';
 import { fetchHelmAndKubectl } from './foreign-clients.js';
-import { learnerShell } from './learner-shell.js';
+import { startLearnerShell } from './learner-shell.js';
 
 /** The in-browser terminal shows this many lines below a command, at 1366 x 768. */
 const visibleLines = 9;
@@ -65,7 +65,7 @@ export async function runChaptersWithProcesses(
   files: readonly string[],
 ): Promise<void> {
   const clientsFolder = await fetchHelmAndKubectl();
-  const runLine = await learnerShell(t, port);
+  const runLine = await startLearnerShell(t, port);
   await runLine(`helm() { HOME="$PWD" "${clientsFolder}/helm/helm" "$@"; }`);
   for (const file of files) await t.test(file, (t) => runChapterOnMachine(t, runLine, file));
 }

@@ -85,7 +85,7 @@ export const unreplicated: ClusterConfig = {
 };
 
 /** Only the components that run pods and Services. */
-export const minimal: ClusterConfig = {
+export const minimalConfig: ClusterConfig = {
   ...unreplicated,
   without: ['cloud-controller-manager', 'dns', 'chaos', 'history', 'dashboard'],
 };

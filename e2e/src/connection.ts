@@ -67,7 +67,7 @@ const connectionsMax = 64;
  * The client closes idle connections before the apiserver does (after a minute), because a request would fail
  * if it raced with the server's close.
  */
-const idleMs = 30_000;
+const idleTimeoutMs = 30_000;
 
 /** The API client of compare/ and conformance/: HTTPS with the current context of a kubeconfig. */
 export class Connection {
@@ -88,7 +88,7 @@ export class Connection {
     this.server = server;
     this.tls = tls;
     this.headers = headers;
-    this.#agent = new Agent({ ...tls, keepAlive: true, maxSockets: connectionsMax, timeout: idleMs });
+    this.#agent = new Agent({ ...tls, keepAlive: true, maxSockets: connectionsMax, timeout: idleTimeoutMs });
     this.#watchAgent = new Agent(tls);
   }
 
@@ -138,7 +138,7 @@ export class Connection {
   }
 
   /** Returns the body, or undefined for the `tolerated` codes. Throws a RequestError for other failures. */
-  async must(
+  async callOrThrow(
     method: string,
     path: string,
     callOptions?: CallOptions,

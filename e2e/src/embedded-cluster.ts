@@ -54,8 +54,8 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
       return createKubectl(path, { kubeconfig: requireStarted().kubeconfig, cacheDirectory });
     },
     up: async () => {
-      const main = fileURLToPath(new URL('./embedded-main.js', import.meta.url));
-      const started = fork(main, [String(nodes)], { execArgv: [] });
+      const mainScript = fileURLToPath(new URL('./embedded-main.js', import.meta.url));
+      const started = fork(mainScript, [String(nodes)], { execArgv: [] });
       child = started;
       access = await new Promise<ClusterAccess>((resolve, reject) => {
         started.once('message', (message: ClusterAccess) => resolve(message));

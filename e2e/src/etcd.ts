@@ -67,7 +67,7 @@ export function pkiFiles(directory: string): PkiFiles {
 }
 
 /** Creates certificates below `directory` for standalone etcd-raft members. */
-export async function memberPki(directory: string): Promise<PkiFiles> {
+export async function createMemberPki(directory: string): Promise<PkiFiles> {
   const noOtherComponents = { apiservers: 0, electedInstances: 0, nodes: 0, addressesOf: () => [] };
   const requests = componentCertificates({
     ...noOtherComponents,

@@ -75,14 +75,14 @@ function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): 
   const successes = captureAll(/^(\S+) kubelab ok/gm).map(Date.parse);
   const gapsMs = successes.map((ms, index) => (ms < faultAtMs ? 0 : ms - (successes[index - 1] ?? ms)));
   const valuesRead = new Set(captureAll(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
-  const lost = captureAll(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
+  const lostWrites = captureAll(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
   t.strictSame(
     figures && {
       errors: figures.failed + figures.unknown,
       outageMs: figures.outageMs,
       lost: figures.lostWrites ?? 0,
     },
-    { errors: errorTimes.length, outageMs: Math.max(...gapsMs), lost: lost.length },
+    { errors: errorTimes.length, outageMs: Math.max(...gapsMs), lost: lostWrites.length },
     "the metrics match the client's log",
   );
 }

@@ -28,13 +28,13 @@ export function startGuideShell(program: string, args: readonly string[], option
   return {
     type: async (command) => {
       shell.stdin.write(`{ ${command}\n} </dev/null 2>&1\necho "\n${exitCodeMarker}$?"\n`);
-      const output: string[] = [];
+      const outputLines: string[] = [];
       for (let line = await lines.next(); line.done !== true; line = await lines.next()) {
         if (line.value.startsWith(exitCodeMarker))
-          return { output: output.join('\n'), code: Number(line.value.slice(exitCodeMarker.length)) };
-        output.push(line.value);
+          return { output: outputLines.join('\n'), code: Number(line.value.slice(exitCodeMarker.length)) };
+        outputLines.push(line.value);
       }
-      throw new Error(`the shell has ended during '${command}':\n${output.join('\n')}`);
+      throw new Error(`the shell has ended during '${command}':\n${outputLines.join('\n')}`);
     },
     close: async () => {
       shell.stdin.end();

@@ -48,7 +48,7 @@ function reportedStateAt(timelines: readonly Timeline[], target: string, timeMs:
   );
 }
 
-function outagesOf(
+function findOutages(
   { successesMs, periodMs, timeoutMs, connections }: ClientRecord,
   period: Period,
 ): Period[] {
@@ -69,12 +69,12 @@ function outagesOf(
  * Compares the reported availability with the client's record. The tolerance is 1 s or 10% of the outage,
  * whichever is larger.
  */
-export function judge(
+export function compareWithClient(
   client: ClientRecord,
   timelines: readonly Timeline[],
   period: Period,
 ): { readonly summary: string; readonly problems: readonly string[] } {
-  const outages = outagesOf(client, period);
+  const outages = findOutages(client, period);
   const outageMsByState: Record<ReportedState, number> = {
     up: 0,
     down: 0,

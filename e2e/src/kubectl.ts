@@ -10,7 +10,7 @@ const oldestMinor = 27;
 /** A wrapper for dist/kubelab.mjs that behaves like a kubectl program. */
 const builtInPath = fileURLToPath(new URL('../../bin/kubectl', import.meta.url));
 const versionedName = /^kubectl\.1\.(\d+)$/;
-const minors = new Map<string, number>();
+const minorByPath = new Map<string, number>();
 
 /**
  * Queries a kubectl for its minor version, unless the file name contains the version. Returns NaN if the
@@ -21,15 +21,15 @@ export function kubectlMinor(path: string): number {
     const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: 30_000 });
     return /"gitVersion": "v1\.(\d+)/.exec(String(stdout));
   };
-  const minor = minors.get(path) ?? Number((versionedName.exec(basename(path)) ?? queryVersion())?.[1]);
-  minors.set(path, minor);
+  const minor = minorByPath.get(path) ?? Number((versionedName.exec(basename(path)) ?? queryVersion())?.[1]);
+  minorByPath.set(path, minor);
   return minor;
 }
 
 /** Finds the supported stock kubectls on PATH and in KUBECTL_DIRS: one for each version, oldest first. */
 export function findKubectls(): string[] {
   const folders = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
-  const pathByMinor = new Map(folders.flatMap(kubectlsIn).map((path) => [kubectlMinor(path), path]));
+  const pathByMinor = new Map(folders.flatMap(findKubectlsIn).map((path) => [kubectlMinor(path), path]));
   return [...pathByMinor]
     .filter(([minor]) => minor >= oldestMinor)
     .sort(([a], [b]) => a - b)
@@ -40,7 +40,7 @@ export function findKubectls(): string[] {
  * In Google's Cloud SDK, `kubectl` links to a dispatcher, and the versioned binaries are in the dispatcher's
  * folder.
  */
-function kubectlsIn(folder: string): string[] {
+function findKubectlsIn(folder: string): string[] {
   if (!isAbsolute(folder) || !isExecutable(folder)) return [];
   const plain = join(folder, 'kubectl');
   const installFolder = isExecutable(plain) ? dirname(realpathSync(plain)) : folder;
@@ -64,8 +64,8 @@ export function missingKubectl(): string | undefined {
  * KUBELAB_KUBECTLS=all selects every installed version.
  */
 export function kubectlsToTest(): string[] {
-  const older = findKubectls().slice(0, -1);
-  return [...(process.env.KUBELAB_KUBECTLS === 'all' ? older : older.slice(0, 1)), defaultKubectl()];
+  const olderKubectls = findKubectls().slice(0, -1);
+  return [...(process.env.KUBELAB_KUBECTLS === 'all' ? olderKubectls : olderKubectls.slice(0, 1)), defaultKubectl()];
 }
 
 function isExecutable(path: string): boolean {

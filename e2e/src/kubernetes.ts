@@ -23,7 +23,7 @@ type Server = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
  * Returns the path of an upstream Kubernetes binary, from the folder KUBERNETES_SERVERS or otherwise from
  * conda-forge.
  */
-export async function kubernetesProgram(name: Server): Promise<string> {
+export async function findKubernetesBinary(name: Server): Promise<string> {
   const folder = process.env.KUBERNETES_SERVERS;
   return join(
     folder ?? join(await fetchFromCondaForge(`kubernetes-server=${kubernetesVersion}`), 'bin'),
@@ -65,7 +65,7 @@ export async function startRealControlPlane(
   hosts: readonly string[] = [],
 ): Promise<RealControlPlane> {
   await requireEtcd();
-  const apiserverPath = await kubernetesProgram('kube-apiserver');
+  const apiserverPath = await findKubernetesBinary('kube-apiserver');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const pathTo = (name: string) => join(directory, name);
   const ports = await findFreePorts();
@@ -81,7 +81,7 @@ export async function startRealControlPlane(
     await etcd.stop();
     rmSync(directory, { recursive: true, force: true });
   };
-  const output = run('kube-apiserver', apiserverPath, [
+  const readApiserverLog = run('kube-apiserver', apiserverPath, [
     `--etcd-servers=http://127.0.0.1:${ports.client}`,
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
@@ -101,13 +101,13 @@ export async function startRealControlPlane(
   const isReady = async () =>
     (await client.transport.request({ method: 'GET', path: '/readyz' })).code === 200;
   await until('kube-apiserver is ready', isReady, { timeoutMs: 120_000 }).catch(async (error: Error) => {
-    const logTail = output().slice(-2_000);
+    const logTail = readApiserverLog().slice(-2_000);
     await stop();
     throw new Error(`${error.message}\n${logTail}`);
   });
   const startServer = async (name: Exclude<Server, 'kube-apiserver'>, extraFlags: readonly string[]) => {
     const commonFlags = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
-    run(name, await kubernetesProgram(name), [...commonFlags, ...extraFlags]);
+    run(name, await findKubernetesBinary(name), [...commonFlags, ...extraFlags]);
   };
   const startControllers = async ({ scheduler = [], controllerManager = [] }: ControllerFlags = {}) => {
     await startServer('kube-scheduler', scheduler);
@@ -159,20 +159,20 @@ async function writeCredentials(
 }
 
 function createProcessRunner(directory: string) {
-  const kills: (() => Promise<Parameters<RealControlPlane['run']>>)[] = [];
+  const killCallbacks: (() => Promise<Parameters<RealControlPlane['run']>>)[] = [];
   const run: RealControlPlane['run'] = (name, command, args) => {
     const path = join(directory, `${name}.log`);
-    const log = openSync(path, 'a');
-    const child = spawn(command, args, { cwd: directory, stdio: ['ignore', log, log] });
-    closeSync(log);
+    const logFd = openSync(path, 'a');
+    const child = spawn(command, args, { cwd: directory, stdio: ['ignore', logFd, logFd] });
+    closeSync(logFd);
     const exited = once(child, 'exit');
     process.once('exit', () => child.kill('SIGKILL'));
-    kills.push(async () => {
+    killCallbacks.push(async () => {
       child.kill('SIGKILL');
       await exited;
       return [name, command, args];
     });
     return () => readFileSync(path, 'utf8');
   };
-  return { run, killAll: () => Promise.all(kills.splice(0).map((kill) => kill())) };
+  return { run, killAll: () => Promise.all(killCallbacks.splice(0).map((kill) => kill())) };
 }

@@ -11,7 +11,7 @@ const flowsMax = 100;
  * and drops packets to pod and Service IPs that match `filter`. Needs root.
  */
 export async function installLeakCounter(hook: 'forward' | 'prerouting', filter: string) {
-  const match = `${filter} ip daddr { ${ranges.join(', ')} }`;
+  const packetMatch = `${filter} ip daddr { ${ranges.join(', ')} }`;
   await mustRun('nft', [
     `add table ${tableName}; delete table ${tableName}
     table ${tableName} {
@@ -20,8 +20,8 @@ export async function installLeakCounter(hook: 'forward' | 'prerouting', filter:
       }
       chain leaks {
         type filter hook ${hook} priority -10
-        ${match} add @flows { meta l4proto . ip saddr . th sport . ip daddr . th dport }
-        ${match} counter drop
+        ${packetMatch} add @flows { meta l4proto . ip saddr . th sport . ip daddr . th dport }
+        ${packetMatch} counter drop
       }
     }`,
   ]);

@@ -9,7 +9,7 @@ import { type GuideShell, startGuideShell } from './guide-shell.js';
  * Starts a cluster and a bash shell like that of a course reader, in which `kubelab` and `kubectl` use that
  * cluster. Returns a function that runs a command line.
  */
-export async function learnerShell(t: Test, port: number): Promise<RunLine> {
+export async function startLearnerShell(t: Test, port: number): Promise<RunLine> {
   const cluster = testCluster({ port });
   symlinkSync(join(root, 'examples'), join(cluster.dataDirectory, 'examples'));
   const shell = await openShell(cluster);

@@ -67,13 +67,13 @@ export function writeLoad(create: (name: string) => Promise<void>, prefix: strin
 }
 
 /** Returns the time from `sinceMs` to the end of the first successful attempt that started later. */
-export function outageMs(load: Load, sinceMs: number): number {
+export function measureOutageMs(load: Load, sinceMs: number): number {
   const laterSuccesses = load.attempts.filter((attempt) => attempt.startedMs >= sinceMs && attempt.ok);
   const [firstSuccess] = laterSuccesses;
   return firstSuccess === undefined ? Number.POSITIVE_INFINITY : firstSuccess.endedMs - sinceMs;
 }
 
-export async function namesOf(kubectl: Kubectl, ...args: readonly string[]): Promise<Set<string>> {
+export async function listNames(kubectl: Kubectl, ...args: readonly string[]): Promise<Set<string>> {
   const list = await kubectl.json('get', ...args);
   return new Set(list.items().map((item) => String(item.at('metadata.name'))));
 }

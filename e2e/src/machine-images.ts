@@ -32,19 +32,19 @@ export interface MachineImage {
 const maxBuffer = 256 * 1024 * 1024;
 
 /** Returns a layer with programs of this machine and their libraries. */
-export function layerOfPrograms(...programPaths: readonly string[]): Buffer {
-  return layerOfPaths([...new Set(programPaths.flatMap((name) => [name, ...librariesOf(name)]))]);
+export function buildProgramLayer(...programPaths: readonly string[]): Buffer {
+  return buildPathLayer([...new Set(programPaths.flatMap((name) => [name, ...librariesOf(name)]))]);
 }
 
-function layerOfPaths(paths: readonly string[]): Buffer {
+function buildPathLayer(paths: readonly string[]): Buffer {
   const args = ['-chf', '-', '-I', 'gzip -1', '-C', '/', ...paths.map((path) => path.slice(1))];
   return execFileSync('tar', args, { maxBuffer });
 }
 
 function librariesOf(program: string): string[] {
   try {
-    const listed = execFileSync('ldd', [program], { encoding: 'utf8', stdio: 'pipe' });
-    return [...listed.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
+    const lddOutput = execFileSync('ldd', [program], { encoding: 'utf8', stdio: 'pipe' });
+    return [...lddOutput.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
   } catch (error) {
     // ldd fails for a static program, which needs no libraries.
     if (existsSync(program)) return [];
@@ -52,7 +52,7 @@ function librariesOf(program: string): string[] {
   }
 }
 
-function layerOfFiles({ files = {}, links = {} }: MachineImage): Buffer {
+function buildFileLayer({ files = {}, links = {} }: MachineImage): Buffer {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-layer-'));
   try {
     const preparePath = (path: string) => {
@@ -73,16 +73,16 @@ function layerOfFiles({ files = {}, links = {} }: MachineImage): Buffer {
 export function writeLayout(folder: string, images: Readonly<Record<string, MachineImage>>): void {
   const blobFolder = join(folder, 'blobs/sha256');
   mkdirSync(blobFolder, { recursive: true });
-  const addBlob = (kind: string, bytes: Buffer) => {
+  const addBlob = (mediaSubtype: string, bytes: Buffer) => {
     const digest = createHash('sha256').update(bytes).digest('hex');
     writeFileSync(join(blobFolder, digest), bytes);
-    const mediaType = `application/vnd.oci.image.${kind}`;
+    const mediaType = `application/vnd.oci.image.${mediaSubtype}`;
     return { mediaType, digest: `sha256:${digest}`, size: bytes.length };
   };
-  const addJson = (kind: string, value: object) => addBlob(kind, Buffer.from(JSON.stringify(value)));
+  const addJson = (mediaSubtype: string, value: object) => addBlob(mediaSubtype, Buffer.from(JSON.stringify(value)));
   const manifests = Object.entries(images).map(([name, image]) => {
-    const layers = [layerOfPrograms(...image.programs), layerOfFiles(image)];
-    if (image.folders !== undefined) layers.push(layerOfPaths(image.folders));
+    const layers = [buildProgramLayer(...image.programs), buildFileLayer(image)];
+    if (image.folders !== undefined) layers.push(buildPathLayer(image.folders));
     const diffIds = layers.map(
       (layer) => `sha256:${createHash('sha256').update(gunzipSync(layer)).digest('hex')}`,
     );

@@ -8,20 +8,20 @@ export async function checkSecretIsRedacted(
   kubelab: (...args: string[]) => Promise<string>,
   kubectl: Kubectl,
 ): Promise<void> {
-  const kind = 'POST /api/v1/namespaces/default/secrets';
-  const tracing = kubelab('trace', '--bodies', '--from=client', '--kind', kind, '--limit=1', '-o', 'json');
-  let isFinished = false;
+  const requestKind = 'POST /api/v1/namespaces/default/secrets';
+  const tracing = kubelab('trace', '--bodies', '--from=client', '--kind', requestKind, '--limit=1', '-o', 'json');
+  let hasTraceExited = false;
   void Promise.allSettled([tracing]).then(() => {
-    isFinished = true;
+    hasTraceExited = true;
   });
   // `kubelab trace` needs a moment to start capturing, so the Secret is created repeatedly until the command
   // exits.
-  const isTraced = async () => {
+  const createSecretAndCheckTrace = async () => {
     await kubectl('create', 'secret', 'generic', 'opened', '--from-literal=pin=planted');
     await kubectl('delete', 'secret', 'opened');
-    return isFinished;
+    return hasTraceExited;
   };
-  await until('the request is traced', isTraced, { timeoutMs: 60_000, everyMs: 1_000 });
+  await until('the request is traced', createSecretAndCheckTrace, { timeoutMs: 60_000, everyMs: 1_000 });
   const output = await tracing;
   const body = { data: { pin: '(hidden)' } };
   t.has(JSON.parse(output), {

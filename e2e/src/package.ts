@@ -1,7 +1,7 @@
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from './cluster.js';
-import { npm } from './npm.js';
+import { runNpm } from './npm.js';
 
 /**
  * Runs `npm pack` on this checkout and moves the tarball to `tarballPath`. The tarball's top-level folder is
@@ -9,6 +9,6 @@ import { npm } from './npm.js';
  */
 export async function packKubelab(tarballPath: string): Promise<void> {
   const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', dirname(tarballPath)];
-  const printed = await npm(root, ...args);
+  const printed = await runNpm(root, ...args);
   renameSync(join(dirname(tarballPath), printed.trim().split('\n').at(-1) ?? ''), tarballPath);
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type Node, nodeKind } from '@kubelab/api';
 import { type RealControlPlane, startRealControlPlane } from './kubernetes.js';
 import { writeLayout } from './machine-images.js';
-import { kubeletFlags, missingForRealNode, type RealNode, startRealNode } from './real-node.js';
+import { kubeletFlags, missingNodePrerequisites, type RealNode, startRealNode } from './real-node.js';
 import { mustRun, until } from './run.js';
 
 const planeIp = '192.168.78.254';
@@ -11,8 +11,8 @@ const podRange = '10.244.0.0/16';
 const busyboxPath = '/bin/busybox';
 
 /** Lists the prerequisites of `startRealCluster` that this machine lacks. */
-export function missingForRealCluster(): string[] {
-  return [...(process.getuid?.() === 0 ? [] : ['root']), ...missingForRealNode()];
+export function missingClusterPrerequisites(): string[] {
+  return [...(process.getuid?.() === 0 ? [] : ['root']), ...missingNodePrerequisites()];
 }
 
 interface ClusterNode extends RealNode {

@@ -23,7 +23,7 @@ const requiredFiles = {
 export const nodeImage = 'kubelab.test/busybox:1';
 
 /** Lists the prerequisites of `startRealNode` that this machine lacks. */
-export function missingForRealNode(): string[] {
+export function missingNodePrerequisites(): string[] {
   const missing = Object.entries(requiredFiles).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
   // Both folders are on the node's PATH.
   return ['/usr/sbin/runc', '/usr/bin/runc'].some(existsSync) ? missing : [...missing, 'runc'];
@@ -81,11 +81,11 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   ];
   const daemons: BackgroundCommand[] = [];
   const shell = (command: string) => mustRun('nsenter', nsenterArgs(command), { timeoutMs });
-  const startDaemon = (log: string, command: string) =>
+  const startDaemon = (daemonName: string, command: string) =>
     void daemons.push(
       runInBackground(
         'nsenter',
-        nsenterArgs(`exec >/var/log/${log}.log 2>&1; echo $$ >/run/${log}.pid; ${command}`),
+        nsenterArgs(`exec >/var/log/${daemonName}.log 2>&1; echo $$ >/run/${daemonName}.pid; ${command}`),
       ),
     );
   const node: RealNode = {

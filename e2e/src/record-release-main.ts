@@ -27,15 +27,15 @@ save('declared.json', await collectDeclaredFacts(checkout));
 
 const earlierPath = join(releaseFolder, 'observed.json');
 const earlierFacts: Facts = existsSync(earlierPath) ? JSON.parse(readFileSync(earlierPath, 'utf8')) : {};
-const observed: Facts = {};
+const observedFacts: Facts = {};
 await withSession(checkout, async ({ observe }) => {
   for (const call of compatibilityCalls) {
     const facts = await observe(call);
     // Facts that differ from an earlier recording of the same release depend on timing, so they are dropped.
     const isStable = (fact: string) => facts.includes(fact) && (earlierFacts[call.line]?.includes(fact) ?? true);
-    observed[call.line] = facts.filter(isStable);
+    observedFacts[call.line] = facts.filter(isStable);
     const unstable = [...facts, ...(earlierFacts[call.line] ?? [])].filter((fact) => !isStable(fact));
     if (unstable.length > 0) process.stdout.write(`${call.line}: dropped ${unstable.join(', ')}\n`);
   }
 });
-save('observed.json', observed);
+save('observed.json', observedFacts);

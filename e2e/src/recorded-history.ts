@@ -14,8 +14,8 @@ interface Cluster {
   kubelab(...args: readonly string[]): Promise<string>;
 }
 
-/** The steps that `mainChainOf` should return for a killed node, from the failure to the recovery. */
-export const nodeChain = [
+/** The steps that `mainStepKindsOf` should return for a killed node, from the failure to the recovery. */
+export const nodeFailureSteps = [
   'component.ended',
   'node.missed',
   'node.lost',
@@ -31,7 +31,7 @@ export const nodeChain = [
 ];
 
 /** Returns the kinds of an incident's main steps, without the user's command and the machine failure. */
-export const mainChainOf = ({ steps }: Incident): string[] =>
+export const mainStepKindsOf = ({ steps }: Incident): string[] =>
   steps
     .filter(({ isMain, kind }) => isMain && kind !== 'command.given' && kind !== 'machine.ended')
     .map(({ kind }) => kind);
@@ -40,7 +40,7 @@ export const mainChainOf = ({ steps }: Incident): string[] =>
  * Lists incidents, except unresponsive components and elections after a timeout: a busy machine can cause
  * these.
  */
-export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary[]> {
+export async function listIncidents({ kubelab }: Cluster): Promise<IncidentSummary[]> {
   const incidents: IncidentSummary[] = JSON.parse(await kubelab('incidents', '-o', 'json'));
   return incidents.filter(
     ({ title }) =>
@@ -53,7 +53,7 @@ export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary
 /** Waits until the cluster has recovered from the latest incident in which this component failed. */
 export async function waitForIncident(cluster: Cluster, component: string): Promise<Incident> {
   const recovered = async () => {
-    const incident = (await incidentsOf(cluster)).findLast(({ subjects }) =>
+    const incident = (await listIncidents(cluster)).findLast(({ subjects }) =>
       subjects.includes(`component/${component}`),
     );
     return incident?.state !== 'ongoing' && incident;
@@ -70,7 +70,7 @@ export async function waitForIncident(cluster: Cluster, component: string): Prom
  * Returns the records of a node failure: the incident's main steps, the log of an evicted pod, and the nodes'
  * resource usage in the minute before the failure.
  */
-export async function nodeLossRecords(cluster: Cluster, id: number) {
+export async function readNodeLossRecords(cluster: Cluster, id: number) {
   const incident: Incident = JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));
   const [, , pod] = incident.steps.find(({ kind }) => kind === 'pod.evicted')?.subject.split('/') ?? [];
   const output = await cluster.kubelab('logs', `pod/${pod}`, '-o', 'json');

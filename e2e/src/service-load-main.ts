@@ -66,8 +66,8 @@ function sendRequest(url: string, agent: Agent): Promise<void> {
     httpRequest.on('error', (error: NodeJS.ErrnoException) => {
       // A server may close a keep-alive connection just as the next request is sent. Clients then retry
       // (RFC 9112, 9.3.1), as browsers and Go do.
-      const isStale = httpRequest.reusedSocket && error.code === 'ECONNRESET';
-      if (isStale) sendRequest(url, agent).then(resolve, reject);
+      const isStaleConnection = httpRequest.reusedSocket && error.code === 'ECONNRESET';
+      if (isStaleConnection) sendRequest(url, agent).then(resolve, reject);
       else reject(error);
     });
     httpRequest.end();

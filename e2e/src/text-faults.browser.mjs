@@ -4,7 +4,7 @@
 const tolerancePixels = 1.5;
 const fontPixelsMin = 8;
 /** These cover other content on purpose. */
-const overlays = 'dialog, .topology-side, [role=listbox]';
+const overlaySelector = 'dialog, .topology-side, [role=listbox]';
 /** These have text for screen readers only. */
 const unseen = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
 /** Text must stay inside of these. */
@@ -12,9 +12,9 @@ const containerSelector = 'button, .badge, .pod, .card, td';
 
 const sides = { x: ['left', 'right'], y: ['top', 'bottom'] };
 
-function intersect(box, limit, axis) {
+function intersect(box, bounds, axis) {
   const [start, end] = sides[axis];
-  return { ...box, [start]: Math.max(box[start], limit[start]), [end]: Math.min(box[end], limit[end]) };
+  return { ...box, [start]: Math.max(box[start], bounds[start]), [end]: Math.min(box[end], bounds[end]) };
 }
 
 function extent(box, axis) {
@@ -22,11 +22,11 @@ function extent(box, axis) {
   return box[end] - box[start];
 }
 
-function exceeds(box, limit, axis) {
-  return extent(box, axis) - extent(intersect(box, limit, axis), axis) > tolerancePixels;
+function exceeds(box, bounds, axis) {
+  return extent(box, axis) - extent(intersect(box, bounds, axis), axis) > tolerancePixels;
 }
 
-function overlap(a, b) {
+function boxesOverlap(a, b) {
   return ['x', 'y'].every((axis) => extent(intersect(a, b, axis), axis) > tolerancePixels);
 }
 
@@ -36,7 +36,7 @@ function describeTextNode(node) {
 }
 
 /** Returns a box for each line of a text node, reduced to about the height of its letters. */
-function linesOf(node) {
+function lineBoxesOf(node) {
   const range = document.createRange();
   range.setStart(node, node.data.search(/\S/));
   range.setEnd(node, node.data.trimEnd().length);
@@ -61,12 +61,12 @@ function clip(line, element) {
     const style = getComputedStyle(parent);
     if (style.position === 'sticky') result.scroller ??= parent;
     if (style.overflow === 'visible' || style.display === 'inline') continue;
-    const limit = parent.getBoundingClientRect();
+    const bounds = parent.getBoundingClientRect();
     for (const [axis, overflow] of [
       ['x', style.overflowX],
       ['y', style.overflowY],
     ]) {
-      result.seen = intersect(result.seen, limit, axis);
+      result.seen = intersect(result.seen, bounds, axis);
       if (overflow === 'auto' || overflow === 'scroll') {
         scrolls[axis] = true;
         result.scroller ??= parent;
@@ -75,8 +75,8 @@ function clip(line, element) {
           axis === 'x'
             ? style.textOverflow === 'ellipsis' && !/flex|grid/.test(style.display)
             : style.webkitLineClamp !== 'none';
-        result.isClipped ||= !hasEllipsis && exceeds(result.whole, limit, axis);
-        result.whole = intersect(result.whole, limit, axis);
+        result.isClipped ||= !hasEllipsis && exceeds(result.whole, bounds, axis);
+        result.whole = intersect(result.whole, bounds, axis);
         if (extent(result.whole, axis) <= 0) return result;
       }
     }
@@ -111,15 +111,15 @@ function fontPixels(element) {
   return scale * Number.parseFloat(getComputedStyle(element).fontSize);
 }
 
-function overlapsOf(lines) {
+function findOverlaps(lines) {
   return lines.flatMap((a, index) =>
     lines
       .slice(index + 1)
       .filter((b) => a.node !== b.node && a.overlay === b.overlay)
       .filter((b) =>
         a.scroller === b.scroller
-          ? overlap(a.whole, b.whole)
-          : !a.isSticky && !b.isSticky && overlap(a.seen, b.seen),
+          ? boxesOverlap(a.whole, b.whole)
+          : !a.isSticky && !b.isSticky && boxesOverlap(a.seen, b.seen),
       )
       .map((b) => `overlap: ${describeTextNode(a.node)} and ${describeTextNode(b.node)}`),
   );
@@ -132,8 +132,8 @@ globalThis.findTextFaults = () => {
     const element = node.parentElement;
     const pixels = fontPixels(element);
     if (pixels > 0 && pixels < fontPixelsMin) faults.push(`too small: ${describeTextNode(node)}`);
-    for (const box of linesOf(node)) {
-      const line = { ...clip(box, element), node, overlay: element.closest(overlays) };
+    for (const box of lineBoxesOf(node)) {
+      const line = { ...clip(box, element), node, overlay: element.closest(overlaySelector) };
       line.isSticky = line.scroller !== undefined && getComputedStyle(line.scroller).position === 'sticky';
       if (line.isClipped) faults.push(`clipped: ${describeTextNode(node)}`);
       if (spills(line)) faults.push(`outside of its box: ${describeTextNode(node)}`);
@@ -143,5 +143,5 @@ globalThis.findTextFaults = () => {
   }
   const view = document.querySelector('main');
   if (view.scrollWidth > view.clientWidth + tolerancePixels) faults.push('the view is wider than the screen');
-  return [...new Set([...faults, ...overlapsOf(lines)])];
+  return [...new Set([...faults, ...findOverlaps(lines)])];
 };

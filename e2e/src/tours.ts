@@ -29,13 +29,13 @@ export const composeUp: Step = {
 
 export const afterComposeUp: readonly Step[] = [{ command: './kubelab kubectl get nodes', prints: twoNodes }];
 
-const killAndTrace: readonly Step[] = [
+const leaderKillSteps: readonly Step[] = [
   { command: 'docker compose kill "$(./kubelab which leader)"', prints: /etcd-raft-\d/ },
   { command: './kubelab trace --kind RequestVote', prints: / > .*RequestVote/, repeated: true },
   { command: './kubelab incidents last', prints: /etcd-raft-\d \(the leader\)/, repeated: true },
 ];
 
-const lostNode: readonly Step[] = [
+const nodeFailureSteps: readonly Step[] = [
   { command: './kubelab dashboard', prints: /^http:\/\/127\.0\.0\.1:6499\/login\?token=\S+\n$/ },
   {
     command: './kubelab kubectl create deployment nginx --image=nginx --replicas=2',
@@ -71,7 +71,7 @@ const lostNode: readonly Step[] = [
   { command: './kubelab status', prints: /6443 is ready/, repeated: true },
 ];
 
-export const dockerTour: readonly Step[] = [...killAndTrace, ...lostNode];
+export const dockerTour: readonly Step[] = [...leaderKillSteps, ...nodeFailureSteps];
 
 /** docs/start/tour.md, in its form for Node.js. withDocker() derives the form for Docker. */
 export const tour: readonly Step[] = [
@@ -127,8 +127,8 @@ export function withDocker(step: Step): Step {
 export const readmeSteps: readonly Step[] = [
   composeUp,
   ...afterComposeUp,
-  ...killAndTrace,
+  ...leaderKillSteps,
   ...npmStartSteps,
-  ...lostNode,
+  ...nodeFailureSteps,
   ...tour,
 ];

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import { kubectlMinor } from './kubectl.js';
 import { run, until } from './run.js';
-import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
+import { describeMismatch, parseTranscript, printedLines, type Step } from './transcript.js';
 
 const retryTimeoutMs = 40_000;
 /** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */
 const stepMs = 180_000;
 
-export interface Outcome {
+export interface StepOutcome {
   readonly step: Step;
   readonly printed: readonly string[];
   /** The first difference from the expected output, or undefined. */
@@ -24,9 +24,9 @@ export interface Outcome {
 export interface TranscriptShell {
   readonly namespace: string;
   /** The minor version of kubectl. */
-  readonly minor: number;
+  readonly minorVersion: number;
   /** Runs all steps for this version of kubectl in order, even if some of them fail. */
-  play(name: string): AsyncGenerator<Outcome>;
+  play(name: string): AsyncGenerator<StepOutcome>;
   close(): void;
 }
 
@@ -51,12 +51,12 @@ export function transcriptShell(options: {
   };
   const runBash = (script: string) =>
     run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: work, timeoutMs: stepMs });
-  const runOnce = async (step: Step): Promise<Outcome> => {
+  const runOnce = async (step: Step): Promise<StepOutcome> => {
     const { stdout, code } = await runBash(step.command);
     const printed = printedLines(stdout, code);
-    return { step, printed, wrong: mismatch(step.expectedLines, printed, namespace) };
+    return { step, printed, wrong: describeMismatch(step.expectedLines, printed, namespace) };
   };
-  const runStep = async (step: Step): Promise<Outcome> => {
+  const runStep = async (step: Step): Promise<StepOutcome> => {
     if (!step.shouldRetry) return runOnce(step);
     let lastOutcome = await runOnce(step);
     const probe = async () => {
@@ -66,15 +66,15 @@ export function transcriptShell(options: {
     await until(step.command, probe, { timeoutMs: retryTimeoutMs, everyMs: 200 }).catch(() => undefined);
     return lastOutcome;
   };
-  const minor = kubectlMinor(options.path);
+  const minorVersion = kubectlMinor(options.path);
   return {
     namespace,
-    minor,
+    minorVersion,
     play: async function* (name) {
       const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts', `${name}.txt`), 'utf8');
       await runBash('kubectl create namespace $NS; kubectl config set-context --current --namespace=$NS');
       for (const step of parseTranscript(text))
-        if (step.versions.from <= minor && minor <= step.versions.to) yield await runStep(step);
+        if (step.versions.from <= minorVersion && minorVersion <= step.versions.to) yield await runStep(step);
     },
     close: () => rmSync(folder, { recursive: true, force: true }),
   };

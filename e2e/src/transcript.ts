@@ -44,13 +44,13 @@ export function parseTranscript(text: string): Step[] {
     const commandMatch = /^\$(~?)(?:\[([\d.]*)([+-]?)([\d.]*)\])? (.*)$/.exec(line);
     const lastStep = steps.at(-1);
     if (commandMatch !== null) {
-      const [, mark, first = '', sign = '', second = '', command = ''] = commandMatch;
+      const [, retryMark, first = '', sign = '', second = '', command = ''] = commandMatch;
       expectedLines = [];
       steps.push({
         lineNumber: index + 1,
         command,
         expectedLines,
-        shouldRetry: mark === '~',
+        shouldRetry: retryMark === '~',
         versions: versionRange({ first, sign, second }),
       });
     } else if (lastStep !== undefined && expectedLines.length === 0 && /^>( |$)/.test(line)) {
@@ -62,10 +62,10 @@ export function parseTranscript(text: string): Step[] {
 
 /** Parses a range of versions such as `1.30+`, `-1.29`, `1.28-1.30` or `1.31`. */
 function versionRange({ first, sign, second }: Record<'first' | 'sign' | 'second', string>) {
-  const minor = (version: string) => Number(version.split('.')[1]);
-  const from = first === '' ? 0 : minor(first);
+  const minorOf = (version: string) => Number(version.split('.')[1]);
+  const from = first === '' ? 0 : minorOf(first);
   if (sign === '') return { from, to: first === '' ? Number.POSITIVE_INFINITY : from };
-  return { from, to: second === '' ? Number.POSITIVE_INFINITY : minor(second) };
+  return { from, to: second === '' ? Number.POSITIVE_INFINITY : minorOf(second) };
 }
 
 function withoutTrailingBlanks(lines: readonly string[]): string[] {
@@ -81,13 +81,13 @@ export function printedLines(output: string, code: number): string[] {
 }
 
 /** Describes the first line that differs from the expected output. Returns undefined if there is none. */
-export function mismatch(
+export function describeMismatch(
   expected: readonly string[],
   printed: readonly string[],
   namespace: string,
 ): string | undefined {
-  const pattern = expected.map((line) => (line.trim() === '...' ? '...' : linePattern(line, namespace)));
-  if (matches(pattern, printed, 0, 0)) return undefined;
+  const pattern = expected.map((line) => (line.trim() === '...' ? '...' : compileLinePattern(line, namespace)));
+  if (matchesFrom(pattern, printed, 0, 0)) return undefined;
   // The message names the first line that differs, or the first `...` if all lines before it match.
   const mismatchIndex = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, printed[index]));
   return `line ${mismatchIndex + 1}: expected ${expected[mismatchIndex] ?? 'no more'}, printed ${printed[mismatchIndex] ?? 'no more'}`;
@@ -99,7 +99,7 @@ function lineMatches(pattern: RegExp, line: string | undefined): boolean {
   return line !== undefined && pattern.test(collapseSpaces(line));
 }
 
-function matches(
+function matchesFrom(
   pattern: readonly LinePattern[],
   printed: readonly string[],
   patternIndex: number,
@@ -108,9 +108,9 @@ function matches(
   const expected = pattern[patternIndex];
   if (expected === undefined) return lineIndex === printed.length;
   if (expected !== '...')
-    return lineMatches(expected, printed[lineIndex]) && matches(pattern, printed, patternIndex + 1, lineIndex + 1);
+    return lineMatches(expected, printed[lineIndex]) && matchesFrom(pattern, printed, patternIndex + 1, lineIndex + 1);
   for (let nextIndex = lineIndex; nextIndex <= printed.length; nextIndex += 1)
-    if (matches(pattern, printed, patternIndex + 1, nextIndex)) return true;
+    if (matchesFrom(pattern, printed, patternIndex + 1, nextIndex)) return true;
   return false;
 }
 
@@ -118,7 +118,7 @@ function collapseSpaces(line: string): string {
   return line.trimEnd().replace(/(?<=\S) {2,}/g, '  ');
 }
 
-function linePattern(line: string, namespace: string): RegExp {
+function compileLinePattern(line: string, namespace: string): RegExp {
   const source = collapseSpaces(line.replaceAll('<ns>', namespace))
     .replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`)
     .replace(

@@ -1,6 +1,6 @@
 import type { TestCluster } from './cluster.js';
 import { echoUrl, waitTimeoutMs } from './echo.js';
-import { startHttpLoad, namesOf, outageMs, writeLoad } from './load.js';
+import { startHttpLoad, listNames, measureOutageMs, writeLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
@@ -25,25 +25,25 @@ export async function underLoad(cluster: TestCluster, prefix: string, injectFaul
   const requests = startHttpLoad(echoUrl);
   await sleep(500);
   const faultAtMs = await injectFault();
-  await until('writes go on', async () => outageMs(writes, faultAtMs) < waitTimeoutMs, {
+  await until('writes go on', async () => measureOutageMs(writes, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
-  await until('requests go on', async () => outageMs(requests, faultAtMs) < waitTimeoutMs, {
+  await until('requests go on', async () => measureOutageMs(requests, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
   await sleep(500);
   await Promise.all([writes.stop(), requests.stop()]);
-  const stored = await until('the list is answered', () => namesOf(kubectl, 'configmaps'), {
+  const stored = await until('the list is answered', () => listNames(kubectl, 'configmaps'), {
     timeoutMs: waitTimeoutMs,
   });
-  const lost = writes.attempts
+  const lostWrites = writes.attempts
     .filter((attempt) => attempt.ok && !stored.has(attempt.what))
     .map((attempt) => attempt.what);
-  return { writeOutageMs: outageMs(writes, faultAtMs), requestOutageMs: outageMs(requests, faultAtMs), lost };
+  return { writeOutageMs: measureOutageMs(writes, faultAtMs), requestOutageMs: measureOutageMs(requests, faultAtMs), lostWrites };
 }
 
 /** Kills a component, and returns a time by which it was certainly dead. */
-export async function kill(cluster: TestCluster, name: string): Promise<number> {
+export async function killComponent(cluster: TestCluster, name: string): Promise<number> {
   await cluster.kubelab('kill', name, '--no-wait');
   // Start the measurement only now: requests during the command may have
   // succeeded before the process was dead.

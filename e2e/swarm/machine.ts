@@ -35,7 +35,7 @@ export class Machine {
   }
 
   /** Each boot gets a new link name, because Linux removes the previous boot's namespace with a delay. */
-  get #link(): string {
+  get #linkName(): string {
     return `m${this.number}-${this.#bootCount}`;
   }
 
@@ -43,7 +43,7 @@ export class Machine {
   async boot(): Promise<void> {
     this.#bootCount += 1;
     const { KUBELAB_SWARM_DIRECTORY, KUBELAB_SWARM_CGROUP } = process.env;
-    const args = [join(root, 'e2e/swarm/machine.sh'), String(this.number), this.#link];
+    const args = [join(root, 'e2e/swarm/machine.sh'), String(this.number), this.#linkName];
     const child = spawn('bash', args, {
       env: { KUBELAB_SWARM_DIRECTORY, KUBELAB_SWARM_CGROUP, ...env },
       stdio: ['ignore', 'ignore', 'pipe'],
@@ -66,7 +66,7 @@ export class Machine {
   /** Simulates a power failure. The link goes down first, so that other machines see no connection close. */
   async kill(): Promise<void> {
     const child = this.#requireProcess();
-    await mustRun('ip', ['link', 'delete', this.#link]);
+    await mustRun('ip', ['link', 'delete', this.#linkName]);
     child.kill('SIGKILL');
     this.#process = undefined;
     await once(child, 'close');
@@ -74,14 +74,14 @@ export class Machine {
 
   /** Runs a program on the machine and returns its output. Rejects if it fails. */
   run(...command: readonly string[]): Promise<string> {
-    const namespaces = `/proc/${this.#requireProcess().pid}/ns`;
-    if (readlinkSync(`${namespaces}/mnt`) === readlinkSync('/proc/self/ns/mnt'))
+    const namespaceFolder = `/proc/${this.#requireProcess().pid}/ns`;
+    if (readlinkSync(`${namespaceFolder}/mnt`) === readlinkSync('/proc/self/ns/mnt'))
       throw new Error(`machine ${this.number} has not booted`);
     const nsenterFlags = [
-      `--mount=${namespaces}/mnt`,
-      `--net=${namespaces}/net`,
-      `--uts=${namespaces}/uts`,
-      `--pid=${namespaces}/pid_for_children`,
+      `--mount=${namespaceFolder}/mnt`,
+      `--net=${namespaceFolder}/net`,
+      `--uts=${namespaceFolder}/uts`,
+      `--pid=${namespaceFolder}/pid_for_children`,
     ];
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     const cleanEnvCommand = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...variables];

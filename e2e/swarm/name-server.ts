@@ -4,7 +4,7 @@ import { once } from 'node:events';
 /** The address of the bridge that connects the simulated Swarm machines (see isolate.sh). */
 const bridgeAddress = '192.0.2.254';
 /** DNS header flags (RFC 1035, 4.1.1): a response, recursion desired and available, no such name. */
-const noSuchName = 0x8183;
+const nxdomainFlags = 0x8183;
 
 /**
  * Starts the DNS server of the machines' network, which always returns NXDOMAIN. Docker forwards queries to
@@ -12,7 +12,7 @@ const noSuchName = 0x8183;
  */
 export async function startNameServer(): Promise<() => void> {
   const socket = createSocket('udp4', (message, sender) => {
-    message.writeUInt16BE(noSuchName, 2);
+    message.writeUInt16BE(nxdomainFlags, 2);
     socket.send(message, sender.port, sender.address);
   });
   await once(socket.bind(53, bridgeAddress), 'listening');

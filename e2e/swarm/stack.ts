@@ -47,9 +47,9 @@ export async function prepareMachines(): Promise<void> {
 
 export async function formSwarm(): Promise<void> {
   const output = await firstMachine.type(findGuideCommands('docker swarm init'));
-  const join = output.match(/docker swarm join --token .*/g)?.at(-1);
-  if (join === undefined) throw new Error(`Docker printed no command to join:\n${output}`);
-  for (const machine of machines.slice(1)) await machine.type(join);
+  const joinCommand = output.match(/docker swarm join --token .*/g)?.at(-1);
+  if (joinCommand === undefined) throw new Error(`Docker printed no command to join:\n${output}`);
+  for (const machine of machines.slice(1)) await machine.type(joinCommand);
 }
 
 export function kubectl(machine: Machine, ...args: readonly string[]): Promise<string> {
@@ -70,8 +70,8 @@ export async function callApi(machine: Machine, path: string, json?: object): Pr
 
 /** Runs a program in the Docker container that hosts a machine's Kubernetes node. */
 export async function runOnNode(machine: Machine, ...command: readonly string[]): Promise<string> {
-  const id = await machine.run('docker', 'ps', '--quiet', '--filter', 'name=kubelab_machine-');
-  return machine.run('docker', 'exec', id.trim(), ...command);
+  const containerId = await machine.run('docker', 'ps', '--quiet', '--filter', 'name=kubelab_machine-');
+  return machine.run('docker', 'exec', containerId.trim(), ...command);
 }
 
 /** Returns diagnostics for a failed test. */

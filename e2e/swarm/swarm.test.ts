@@ -7,7 +7,7 @@ import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { readCredentials, sendRequest } from '../src/direct.js';
 import { installLeakCounter } from '../src/leak-counter.js';
-import { type Load, outageMs, writeLoad } from '../src/load.js';
+import { type Load, measureOutageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { findGuideCommands } from './guide.js';
 import type { Machine } from './machine.js';
@@ -30,7 +30,7 @@ const loadPauseMs = 200;
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const replicas = 3;
 
-const nodeOf = ({ number }: Machine) => `node-${number}`;
+const nodeNameOf = ({ number }: Machine) => `node-${number}`;
 const secondsSince = (startMs: number) => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
 
 let hasFailed = false;
@@ -63,7 +63,7 @@ async function readyPods(machine: Machine): Promise<Map<string, unknown>> {
 
 /** Waits until all pods are ready on these machines, and returns their names. */
 function untilPodsOn(runningMachines: readonly Machine[]): Promise<string[]> {
-  const nodes: unknown[] = runningMachines.map(nodeOf);
+  const nodes: unknown[] = runningMachines.map(nodeNameOf);
   const areReady = async () => {
     const pods = await readyPods(runningMachines[0] ?? firstMachine);
     if (pods.size === replicas && [...pods.values()].every((node) => nodes.includes(node)))
@@ -81,7 +81,7 @@ async function untilServed(runningMachines: readonly Machine[]): Promise<void> {
       const responses = await runOnNode(machine, 'node', '--eval', serviceClientScript);
       return pods.every((pod) => responses.includes(pod));
     };
-    return until(`all pods answer ${nodeOf(machine)} through the Service`, isServed, waitOptions);
+    return until(`all pods answer ${nodeNameOf(machine)} through the Service`, isServed, waitOptions);
   };
   await Promise.all(runningMachines.map(untilServedOn));
 }
@@ -115,8 +115,8 @@ async function untilClusterReady(): Promise<void> {
   for (const machine of machines) {
     const checkReadiness = () => machine.run('bash', join(root, 'e2e/swarm/ready.sh'));
     await until(`the components of machine ${machine.number} are ready`, checkReadiness, waitOptions);
-    const isReady = async () => (await kubectl(machine, 'get', 'node', nodeOf(machine))).includes(' Ready ');
-    await until(`${nodeOf(machine)} is Ready`, isReady, waitOptions);
+    const isReady = async () => (await kubectl(machine, 'get', 'node', nodeNameOf(machine))).includes(' Ready ');
+    await until(`${nodeNameOf(machine)} is Ready`, isReady, waitOptions);
   }
 }
 
@@ -134,14 +134,14 @@ async function untilWriting(writers: ReadonlyMap<Machine, Load>, runningMachines
   for (const [machine, load] of writers) {
     if (!runningMachines.includes(machine)) continue;
     const hasWritten = async () => {
-      if (Number.isFinite(outageMs(load, sinceMs))) return true;
+      if (Number.isFinite(measureOutageMs(load, sinceMs))) return true;
       throw new Error(load.attempts.at(-1)?.what);
     };
     await until(`machine ${machine.number} accepts a write`, hasWritten, { ...waitOptions, everyMs: 100 });
   }
 }
 
-async function lostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine): Promise<string[]> {
+async function findLostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine): Promise<string[]> {
   const acknowledgedWrites = [...writers.values()].flatMap(({ attempts }) => attempts.filter(({ ok }) => ok));
   const list = await until('the list is answered', () => callApi(machine, configMapsPath), waitOptions);
   const stored = new Set(list.items().map((item) => item.at('metadata.name')));
@@ -155,7 +155,7 @@ function longestPauseMs({ attempts }: Load): number {
 
 // Counts packets for pod or Service addresses that reach the machines' default gateway. There should be none,
 // because the overlay network encapsulates traffic between nodes.
-const leaks = await installLeakCounter('prerouting', 'iifname "switch"');
+const leakCounter = await installLeakCounter('prerouting', 'iifname "switch"');
 const stopNameServer = await startNameServer();
 t.teardown(async () => {
   await Promise.all(machines.filter(({ isRunning }) => isRunning).map((machine) => machine.kill()));
@@ -172,12 +172,12 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
   await kubectl(firstMachine, 'apply', '--filename', 'examples/echo.yaml');
   await kubectl(firstMachine, 'create', 'ingress', 'echo', '--default-backend=echo:80');
   await untilServed(machines);
-  t.strictSame([...(await readyPods(firstMachine)).values()].sort(), machines.map(nodeOf), 'each node has a pod');
+  t.strictSame([...(await readyPods(firstMachine)).values()].sort(), machines.map(nodeNameOf), 'each node has a pod');
 });
 
 testStep('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
-  const link = (await firstMachine.type(findGuideCommands('kubelab.mjs dashboard'))).trim();
-  t.match(link, /^https:\/\/127.0.0.1:6498\/login\?token=/);
+  const loginLink = (await firstMachine.type(findGuideCommands('kubelab.mjs dashboard'))).trim();
+  t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);
   const page = `https://${firstMachine.address}:6498/`;
   const requestDashboard = () => sendRequest(readCredentials(kubeconfig), page, { servername: 'localhost' });
   await t.resolves(requestDashboard(), 'the dashboard responds');
@@ -194,17 +194,17 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     const writers = startWriters(`without-${victim.number}`);
     t.teardown(() => Promise.all([...writers.values()].map((load) => load.stop())));
     await untilWriting(writers, machines);
-    t.ok([...(await readyPods(survivor)).values()].includes(nodeOf(victim)), 'the victim runs a pod');
+    t.ok([...(await readyPods(survivor)).values()].includes(nodeNameOf(victim)), 'the victim runs a pod');
 
     await victim.kill();
-    const killedMs = performance.now();
+    const killedAtMs = performance.now();
     await untilWriting(writers, survivors);
-    t.comment(`both other machines accept writes after ${secondsSince(killedMs)}`);
+    t.comment(`both other machines accept writes after ${secondsSince(killedAtMs)}`);
     await untilPodsOn(survivors);
-    t.comment(`the pods have moved after ${secondsSince(killedMs)}`);
+    t.comment(`the pods have moved after ${secondsSince(killedAtMs)}`);
     await untilServed(survivors);
-    t.comment(`the pods answer after ${secondsSince(killedMs)}`);
-    t.strictSame(await lostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
+    t.comment(`the pods answer after ${secondsSince(killedAtMs)}`);
+    t.strictSame(await findLostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
     const listNodes = () => survivor.run('docker', 'node', 'ls');
     t.match(await until('Swarm answers', listNodes, waitOptions), /Leader/, 'Swarm has a leader');
@@ -216,7 +216,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     await untilClusterReady();
     await untilServed(machines);
     t.comment(`the cluster is ready ${secondsSince(bootedAtMs)} after the boot`);
-    t.strictSame(await lostWrites(writers, victim), [], 'no acknowledged write is lost');
+    t.strictSame(await findLostWrites(writers, victim), [], 'no acknowledged write is lost');
     const pausesMs = [...writers].filter(([machine]) => machine !== victim).map(([, load]) => longestPauseMs(load));
     t.comment(`the longest pause between writes on the survivors: ${Math.round(Math.max(...pausesMs))} ms`);
   });
@@ -239,5 +239,5 @@ testStep('with namespace.yml, pods are containers', async (t) => {
 });
 
 testStep('no packet for a pod or a Service has left the machines', async (t) => {
-  t.equal(await leaks.count(), 0);
+  t.equal(await leakCounter.count(), 0);
 });

@@ -4,7 +4,7 @@ import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 import { type Session, timeoutMs } from './session.js';
 
-const nginx = (registry: string) => `
+const nginxManifest = (registry: string) => `
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: nginx }
@@ -61,7 +61,7 @@ spec: { selector: { app: ${name} }, ports: [{ port: 5432 }] }
 /**
  * A pod under the restricted Pod Security Standard that prints its privileges and lists pods through the API.
  */
-const lister = (registry: string) => `
+const podListerManifest = (registry: string) => `
 apiVersion: v1
 kind: Namespace
 metadata: { name: restricted, labels: { pod-security.kubernetes.io/enforce: restricted } }
@@ -103,10 +103,10 @@ spec:
 `;
 
 async function tlsSecret(): Promise<string> {
-  const options = (serial: number) => ({ nowMs: Date.now(), days: 1, serialNumber: Uint8Array.of(serial) });
-  const authority = await createAuthority('databases', options(1));
+  const certificateOptions = (serial: number) => ({ nowMs: Date.now(), days: 1, serialNumber: Uint8Array.of(serial) });
+  const authority = await createAuthority('databases', certificateOptions(1));
   const subject = { commonName: 'postgres', organizations: [], hosts: databases.map(({ name }) => name) };
-  const { certPem, keyPem } = await issueCertificate(authority, subject, options(2));
+  const { certPem, keyPem } = await issueCertificate(authority, subject, certificateOptions(2));
   return JSON.stringify({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -146,7 +146,7 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   const { registry } = session;
   const statefulSets = databases.map((database) => postgres(registry, database));
   await session.apply(
-    [nginx(registry), await tlsSecret(), ...statefulSets, lister(registry)].join('\n---\n'),
+    [nginxManifest(registry), await tlsSecret(), ...statefulSets, podListerManifest(registry)].join('\n---\n'),
   );
   await assertNginx(t, session);
   for (const { name } of databases) {

@@ -47,7 +47,7 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
 }
 
 /** Builds the system's root file system in `root`, including Node.js. */
-export async function install(system: System, root: string): Promise<void> {
+export async function installSystem(system: System, root: string): Promise<void> {
   await installDebian(system, root);
   const nodeFolder = await fetchNode(system.node);
   const prefix = join(root, system.nodePrefix);

@@ -11,7 +11,7 @@ import { findKubectls } from '../src/kubectl.js';
 import { writeLayout } from '../src/machine-images.js';
 import { packKubelab } from '../src/package.js';
 import { applicationImages, greeterImage } from './images.js';
-import { accountOf, install } from './install.js';
+import { accountOf, installSystem } from './install.js';
 import { checkoutFolder } from './paths.js';
 import { briefSystemNames, describeSystem, type System, systems } from './table.js';
 
@@ -31,10 +31,10 @@ const supplies = join(directory, 'supplies');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 t.before(async () => {
-  const kubectl = findKubectls().at(-1);
-  if (kubectl === undefined) throw new Error('kubectl is missing: apt-get install kubernetes-client');
+  const kubectlPath = findKubectls().at(-1);
+  if (kubectlPath === undefined) throw new Error('kubectl is missing: apt-get install kubernetes-client');
   mkdirSync(supplies);
-  copyFileSync(kubectl, join(supplies, 'kubectl'));
+  copyFileSync(kubectlPath, join(supplies, 'kubectl'));
   await packKubelab(join(supplies, 'kubelab.tgz'));
   const extraImages = selectedSystems.some(({ runsApplications }) => runsApplications) ? applicationImages() : {};
   writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...extraImages });
@@ -54,6 +54,6 @@ for (const system of selectedSystems)
   t.test(describeSystem(system), { timeout: 0 }, async (t) => {
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));
-    await install(system, root);
+    await installSystem(system, root);
     await t.spawn('bash', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'session');
   });

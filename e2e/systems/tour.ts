@@ -84,11 +84,11 @@ function execWithTty({ kubectl, kubeconfig }: Session): Promise<string> {
 }
 
 async function assertContainerIsolation(t: Test, session: Session, pod: string): Promise<void> {
-  const links = ['mnt', 'pid', 'net', 'uts', 'ipc'].map((kind) => `/proc/self/ns/${kind}`);
+  const namespaceLinks = ['mnt', 'pid', 'net', 'uts', 'ipc'].map((kind) => `/proc/self/ns/${kind}`);
   const script = `for link; do readlink "$link"; done; [ -e ${programsFolder} ] || echo own files`;
-  const lines = (await session.exec(pod, 'sh', '-c', script, 'sh', ...links)).trim().split('\n');
+  const lines = (await session.exec(pod, 'sh', '-c', script, 'sh', ...namespaceLinks)).trim().split('\n');
   t.match(lines, [/^mnt:/, /^pid:/, /^net:/, /^uts:/, /^ipc:/, 'own files'], `${pod} has its own files`);
-  const shared = links.filter((link) => lines.includes(readlinkSync(link)));
+  const shared = namespaceLinks.filter((link) => lines.includes(readlinkSync(link)));
   t.strictSame(shared, [], `${pod} has its own namespaces`);
 }
 

@@ -18,9 +18,9 @@ const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
 const group = 'gateway.networking.k8s.io';
 
 t.before(async () => {
-  const images = await buildAddonImages();
+  const imageLayout = await buildAddonImages();
   await cluster.up('--runtime', 'namespace');
-  await cluster.kubelab('image', 'load', images);
+  await cluster.kubelab('image', 'load', imageLayout);
 });
 t.teardown(() => cluster.remove());
 
@@ -49,7 +49,7 @@ function stubCrd(kind: string) {
   };
 }
 
-const kinds = 'GatewayClass Gateway HTTPRoute GRPCRoute TLSRoute ReferenceGrant BackendTLSPolicy'.split(' ');
+const gatewayKinds = 'GatewayClass Gateway HTTPRoute GRPCRoute TLSRoute ReferenceGrant BackendTLSPolicy'.split(' ');
 const route = {
   apiVersion: `${group}/v1`,
   kind: 'HTTPRoute',
@@ -84,7 +84,7 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
   await kubectl('expose', 'deployment', 'web', '--port=8080');
   await kubectl('apply', '-f', join(root, 'deploy/addons/prometheus.yaml'));
-  const gatewayUrl = await enableAddon('traefik', '--definitions', writeListFile('gateway.json', kinds.map(stubCrd)));
+  const gatewayUrl = await enableAddon('traefik', '--definitions', writeListFile('gateway.json', gatewayKinds.map(stubCrd)));
   const prometheus = await enableAddon('prometheus');
   await kubectl('apply', '-f', writeListFile('route.json', [route]));
   await until(

@@ -26,7 +26,7 @@ const apply = (manifest: string) => kubectl.applyText(manifest);
 
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** A pod that declares the same token volume that the ServiceAccount admission plugin adds. */
-const inCluster = `
+const podManifest = `
 apiVersion: v1
 kind: Pod
 metadata: { name: in-cluster }
@@ -72,7 +72,7 @@ t.test('the cluster starts', async (t) => {
   t.test('a program in a pod can call the API with its mounted token', async () => {
     await kubectl('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
     await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
-    await apply(inCluster);
+    await apply(podManifest);
     await kubectl('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
     const requestFromPod = async () => (await kubectl('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
     await until('the binding grants access', async () => (await requestFromPod()) === '200', {
@@ -125,9 +125,9 @@ stringData:
   });
 
   t.test('every component had the necessary permissions, and no log contains a token', async (t) => {
-    const logs = join(cluster.dataDirectory, 'logs');
-    for (const name of readdirSync(logs)) {
-      const text = readFileSync(join(logs, name), 'utf8');
+    const logFolder = join(cluster.dataDirectory, 'logs');
+    for (const name of readdirSync(logFolder)) {
+      const text = readFileSync(join(logFolder, name), 'utf8');
       const forbiddenLines = text.split('\n').filter((line) => line.includes('is forbidden: User'));
       t.strictSame(forbiddenLines, [], `${name}: nothing was refused`);
       t.notMatch(text, /eyJ[\w-]+\.eyJ/, `${name}: no token`);

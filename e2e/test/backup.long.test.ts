@@ -45,7 +45,7 @@ spec:
   - {name: notes, image: busybox, command: [sleep, '3600'], volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]}
   volumes: [{name: a, persistentVolumeClaim: {claimName: notes}}, {name: b, persistentVolumeClaim: {claimName: disk}}]`;
 
-function notePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
+function testFilePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
   const volumes = join(dataDirectory, folder);
   return join(volumes, readdirSync(volumes).find((name) => name.startsWith('pvc-')) ?? 'none', 'note');
 }
@@ -56,7 +56,7 @@ const untilReady = (target: TestCluster, pod: string) =>
 /**
  * Whether a pod's process is running. Each pod sleeps for a different duration, which identifies its process.
  */
-const isSleepRunning = async (marker: string) => (await run('pgrep', ['-f', `^sleep ${marker}$`])).code === 0;
+const isSleepRunning = async (sleepSeconds: string) => (await run('pgrep', ['-f', `^sleep ${sleepSeconds}$`])).code === 0;
 
 async function versionOf(configMap: string): Promise<number> {
   return Number((await kubectl.json('get', 'configmap', configMap)).at('metadata.resourceVersion'));
@@ -90,12 +90,12 @@ t.test(
     await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
     await kubectl('create', 'configmap', 'kept');
     await Promise.all([untilPods(kubectl, 3), untilReady(cluster, 'notes'), untilReady(cluster, 'early')]);
-    writeFileSync(notePath(cluster), 'saved', { mode: 0o640 });
-    writeFileSync(notePath(cluster, 'volumes/disks'), 'on a disk');
+    writeFileSync(testFilePath(cluster), 'saved', { mode: 0o640 });
+    writeFileSync(testFilePath(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
     t.equal(statSync(backupPath).mode & 0o777, 0o600);
     await runGuide(0);
-    writeFileSync(notePath(cluster), 'changed');
+    writeFileSync(testFilePath(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
 
     for (const file of [backupPath, snapshot]) {
@@ -137,7 +137,7 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
     waitOptions,
   );
   t.strictSame(await untilPods(kubectl, 3), podsBeforeRestore, 'other pods keep running');
-  t.equal(readFileSync(notePath(cluster), 'utf8'), 'changed');
+  t.equal(readFileSync(testFilePath(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
   await untilPods(kubectl, 1);
   const incidents = (await cluster.kubelab('incidents')).split('\n').filter((line) => /^\d/.test(line));
@@ -146,24 +146,24 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
 
 t.test('concurrent restores are rejected, and a killed restore can be run again', { timeout }, async (t) => {
   const versionBeforeRestore = await versionOf('kept');
-  const killed = cluster.kubelabInBackground('restore', backupPath, '--yes');
-  t.teardown(() => killed.stop());
-  await until('the old store has ended', async () => killed.output().stderr.includes('replace the data'), {
+  const firstRestore = cluster.kubelabInBackground('restore', backupPath, '--yes');
+  t.teardown(() => firstRestore.stop());
+  await until('the old store has ended', async () => firstRestore.output().stderr.includes('replace the data'), {
     ...waitOptions,
     everyMs: 5,
   });
-  killed.signal('SIGSTOP');
+  firstRestore.signal('SIGSTOP');
   t.match(await cluster.kubelabResult('restore', backupPath, '--yes'), { code: 1, stderr: /is in use by/ });
-  await killed.stop();
+  await firstRestore.stop();
   await cluster.kubelab('restore', backupPath, '--yes');
-  t.equal(readFileSync(notePath(cluster), 'utf8'), 'saved');
+  t.equal(readFileSync(testFilePath(cluster), 'utf8'), 'saved');
   t.ok((await versionOf('kept')) > versionBeforeRestore);
   await untilPods(kubectl, 3);
   await cluster.untilReady();
 });
 
 t.test('a retained volume is saved, and only --force deletes it with its node', { timeout }, async (t) => {
-  const volume = basename(dirname(notePath(cluster)));
+  const volume = basename(dirname(testFilePath(cluster)));
   const node = String((await kubectl.json('get', 'pod', 'notes')).at('spec.nodeName'));
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}');
   await kubectl('delete', 'pod/notes', 'pod/early', 'pvc/notes', '--now');
@@ -179,7 +179,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');
-  t.strictSame([notePath(cluster), notePath(cluster, 'volumes/disks')].map(existsSync), [false, true]);
+  t.strictSame([testFilePath(cluster), testFilePath(cluster, 'volumes/disks')].map(existsSync), [false, true]);
 });
 
 t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
@@ -202,9 +202,9 @@ t.test(
     const kubectl = newCluster.kubectl();
     await Promise.all([untilPods(kubectl, 3), untilReady(newCluster, 'notes')]);
     t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');
-    const notes = [notePath(newCluster), notePath(newCluster, 'volumes/disks')];
-    t.equal(await kubectl('exec', 'notes', '--', 'cat', ...notes), 'savedon a disk');
-    t.equal(statSync(notePath(newCluster)).mode & 0o777, 0o640);
+    const testFilePaths = [testFilePath(newCluster), testFilePath(newCluster, 'volumes/disks')];
+    t.equal(await kubectl('exec', 'notes', '--', 'cat', ...testFilePaths), 'savedon a disk');
+    t.equal(statSync(testFilePath(newCluster)).mode & 0o777, 0o640);
     const { clusterIP, ports } = propertiesOf((await kubectl.json('get', 'service', 'echo')).at('spec'));
     await until(
       'the Service answers',

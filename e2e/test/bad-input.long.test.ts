@@ -14,10 +14,10 @@ t.teardown(() => cluster.remove());
 
 t.test('`up` fails if a port is in use, and the error names the port', async (t) => {
   // etcd-raft-0 listens on the base port plus 21.
-  const occupant = createServer().listen(port + 21, '127.0.0.1');
-  await new Promise((done) => occupant.once('listening', done));
+  const portHolder = createServer().listen(port + 21, '127.0.0.1');
+  await new Promise((done) => portHolder.once('listening', done));
   const { code, stderr } = await cluster.kubelabResult('up', '--detach', '--port', String(port));
-  occupant.close();
+  portHolder.close();
   t.equal(code, 1);
   t.match(stderr, /port 14464 on 127\.0\.0\.1, which etcd-raft-0 needs, is in use/);
   t.match(stderr, /--port/);

@@ -26,8 +26,8 @@ import { untilSubnetIsFree } from '../src/turns.js';
 
 /** The port that the guide uses. */
 const port = 10_443;
-const nobody = 65_534;
-const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
+const nobodyUid = 65_534;
+const user = process.getuid?.() === 0 ? { uid: nobodyUid, gid: nobodyUid } : {};
 
 /**
  * The test runs in a copy of the package, because the guide creates a folder there, and the user "nobody"

@@ -108,7 +108,7 @@ t.test('the lines are exported by OTLP', async (t) => {
 });
 
 t.test("a static pod's log is found by label, and RBAC can allow a single pod's log", async (t) => {
-  const manifests = join(cluster.dataDirectory, 'node-1', 'manifests');
+  const manifestFolder = join(cluster.dataDirectory, 'node-1', 'manifests');
   const spec = { containers: [shell('main', 'echo from a file')], restartPolicy: 'Never' };
   const pod = {
     apiVersion: 'v1',
@@ -116,8 +116,8 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
     metadata: { name: 'static', labels: { app: 'static' } },
     spec,
   };
-  mkdirSync(manifests, { recursive: true });
-  writeFileSync(join(manifests, 'static.json'), JSON.stringify(pod));
+  mkdirSync(manifestFolder, { recursive: true });
+  writeFileSync(join(manifestFolder, 'static.json'), JSON.stringify(pod));
   await untilLine({ selector: 'app=static' }, 'from a file');
   const rbac = `${credentials.server}/apis/rbac.authorization.k8s.io/v1/namespaces/default`;
   const metadata = { name: 'reader' };

@@ -99,8 +99,8 @@ t.test('a restarted chaos engine still heals faults, and reapplies them to a res
 });
 
 t.test('impossible faults are refused, and the cluster is healthy in the end', async (t) => {
-  const link = ['link', 'endpoint-0', 'apiserver-0', '--block'];
-  const { code, stderr } = await cluster.kubelabResult('chaos', 'inject', ...link);
+  const linkFaultArgs = ['link', 'endpoint-0', 'apiserver-0', '--block'];
+  const { code, stderr } = await cluster.kubelabResult('chaos', 'inject', ...linkFaultArgs);
   t.equal(code, 2);
   t.match(stderr, /forwards raw HTTPS traffic.*kill, pause or stop/);
   await subject.untilFaultFree();

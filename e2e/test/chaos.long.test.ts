@@ -42,9 +42,9 @@ t.test('the cluster and the consistency checker start', async () => {
 
 t.test('process faults kill, restart, pause and stop components', async () => {
   const pids = new Map((await subject.components()).map(({ name, pid }) => [name, pid]));
-  const isNew = async (name = '') => ![pids.get(name), null].includes(await pidOf(name));
-  await injectAndHeal(['kill', 'leader'], ([name]) => isNew(name));
-  await injectAndHeal(['restart', 'apiserver-1'], ([name]) => isNew(name));
+  const hasRestarted = async (name = '') => ![pids.get(name), null].includes(await pidOf(name));
+  await injectAndHeal(['kill', 'leader'], ([name]) => hasRestarted(name));
+  await injectAndHeal(['restart', 'apiserver-1'], ([name]) => hasRestarted(name));
   await injectAndHeal(['pause', 'node-2'], () => subject.isInState('node-2', 'paused'));
   await injectAndHeal(['stop', 'active', 'scheduler'], ([name = '']) => subject.isInState(name, 'stopped'));
   await injectAndHeal(['kill', 'node-2', '--whole-node'], () => subject.isInState('kube-proxy-2', 'stopped'));
@@ -52,11 +52,11 @@ t.test('process faults kill, restart, pause and stop components', async () => {
 });
 
 t.test('a new leader is elected when a partition isolates the leader', async () => {
-  const isCutOff = async (name: string) => Object.keys((await subject.suffers(name)).links).length === 2;
+  const isIsolated = async (name: string) => Object.keys((await subject.suffers(name)).links).length === 2;
   for (const flags of [[], ['--one-way']])
     await injectAndHeal(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
       const leaders = (await subject.components()).filter(({ role }) => role === 'leader');
-      const isolationResults = await Promise.all(leaders.map(({ name }) => isCutOff(name)));
+      const isolationResults = await Promise.all(leaders.map(({ name }) => isIsolated(name)));
       return isolationResults.includes(false);
     });
 });
@@ -117,8 +117,8 @@ t.test('pods', async (t) => {
   const deletedPods = podsBefore.filter((pod) => output.includes(pod.replace('pod/', '')));
   t.equal(deletedPods.length, 2, output.trim());
   await eventually('new pods replace the deleted pods', async () => {
-    const now = await listEchoPods();
-    return now.length === podsBefore.length && deletedPods.every((pod) => !now.includes(pod));
+    const currentPods = await listEchoPods();
+    return currentPods.length === podsBefore.length && deletedPods.every((pod) => !currentPods.includes(pod));
   });
 });
 

@@ -119,19 +119,19 @@ t.test('all four kinds of patch', async (t) => {
       setHeaderOptions('Content-Type', strategy),
     );
   const applyOptions = { fieldManager: 'me', force: true };
-  const images = (object: V1Deployment) =>
+  const imagesOf = (object: V1Deployment) =>
     object.spec?.template.spec?.containers.map(({ name, image }) => `${name} ${image}`);
-  const json = await patch(PatchStrategy.JsonPatch, [
+  const afterJsonPatch = await patch(PatchStrategy.JsonPatch, [
     { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'x' },
   ]);
-  t.strictSame(images(json), ['a x', 'b busybox']);
+  t.strictSame(imagesOf(afterJsonPatch), ['a x', 'b busybox']);
   const containers = [{ name: 'b', image: 'y' }];
   const strategic = await patch(PatchStrategy.StrategicMergePatch, {
     spec: { template: { spec: { containers } } },
   });
-  t.strictSame(images(strategic)?.sort(), ['a x', 'b y'], 'containers merge by name');
-  const merge = await patch(PatchStrategy.MergePatch, { spec: { template: { spec: { containers } } } });
-  t.strictSame(images(merge), ['b y'], 'a list is replaced');
+  t.strictSame(imagesOf(strategic)?.sort(), ['a x', 'b y'], 'containers merge by name');
+  const afterMergePatch = await patch(PatchStrategy.MergePatch, { spec: { template: { spec: { containers } } } });
+  t.strictSame(imagesOf(afterMergePatch), ['b y'], 'a list is replaced');
   const afterApply = await patch(PatchStrategy.ServerSideApply, {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -179,7 +179,7 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     code: 404,
     status: { reason: 'NotFound', message: 'configmaps "nothing" not found', details: { name: 'nothing' } },
   });
-  const invalid = await errorResponseOf(
+  const validationError = await errorResponseOf(
     coreApi().createNamespacedPod({
       namespace,
       body: {
@@ -188,9 +188,9 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
       },
     }),
   );
-  t.equal(invalid.code, 422);
-  t.equal(invalid.status.reason, 'Invalid');
-  const causes = invalid.status.details?.causes ?? [];
+  t.equal(validationError.code, 422);
+  t.equal(validationError.status.reason, 'Invalid');
+  const causes = validationError.status.details?.causes ?? [];
   t.strictSame(causes.map(({ field }) => field).sort(), [
     'metadata.name',
     'spec.containers[0].ports[0].containerPort',
@@ -209,9 +209,9 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
  * Creates ConfigMaps `PREFIX-0`, `PREFIX-1` and so on while `kill` kills components, and
  * repeats each write until it succeeds.
  */
-async function writeDuringKills(prefix: string, count: number, kill: (round: number) => Promise<void>) {
+async function writeDuringKills(prefix: string, count: number, killInRound: (round: number) => Promise<void>) {
   for (let round = 0; round < count; round += 1) {
-    await kill(round);
+    await killInRound(round);
     const name = `${prefix}-${round}`;
     await until(
       `${name} is written`,
@@ -309,8 +309,8 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   const relist = async () => {
     const { items, metadata } = await listConfigMaps();
     const version = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
-    const missed = items.filter((item) => version(item) > Number(lastVersion));
-    for (const item of missed.sort((a, b) => version(a) - version(b))) seenNames.push(item.metadata?.name ?? '');
+    const missedItems = items.filter((item) => version(item) > Number(lastVersion));
+    for (const item of missedItems.sort((a, b) => version(a) - version(b))) seenNames.push(item.metadata?.name ?? '');
     lastVersion = metadata?.resourceVersion ?? '';
   };
   const watchLoop = async () => {
@@ -348,22 +348,22 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
 
 t.test('a Lease elects one leader, and a new leader when the first stops renewing', async (t) => {
   await cluster.untilReady();
-  const leases = config.makeApiClient(CoordinationV1Api);
+  const leaseApi = config.makeApiClient(CoordinationV1Api);
   const name = 'elected';
   const buildLease = (holderIdentity: string) => ({
     metadata: { name },
     spec: { holderIdentity, leaseDurationSeconds: 1, renewTime: new V1MicroTime(Date.now()) },
   });
   const tries = await Promise.allSettled(
-    ['a', 'b', 'c'].map((who) => leases.createNamespacedLease({ namespace, body: buildLease(who) })),
+    ['a', 'b', 'c'].map((who) => leaseApi.createNamespacedLease({ namespace, body: buildLease(who) })),
   );
   t.equal(tries.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
-  const initialLease = await leases.readNamespacedLease({ namespace, name });
+  const initialLease = await leaseApi.readNamespacedLease({ namespace, name });
   const leader = initialLease.spec?.holderIdentity;
   await sleep(1_100);
   t.ok(new Date(String(initialLease.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'the Lease has expired');
   const takeOver = (who: string) =>
-    leases.replaceNamespacedLease({
+    leaseApi.replaceNamespacedLease({
       namespace,
       name,
       body: { ...initialLease, spec: { ...buildLease(who).spec, leaseTransitions: 1 } },
@@ -372,12 +372,12 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
   const taken = await Promise.allSettled(otherCandidates.map(takeOver));
   t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
   const renewal = await errorResponseOf(
-    leases.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: buildLease(String(leader)).spec } }),
+    leaseApi.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: buildLease(String(leader)).spec } }),
   );
   t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
-  const now = await leases.readNamespacedLease({ namespace, name });
-  t.ok(otherCandidates.includes(now.spec?.holderIdentity ?? ''));
-  t.equal(now.spec?.leaseTransitions, 1);
+  const finalLease = await leaseApi.readNamespacedLease({ namespace, name });
+  t.ok(otherCandidates.includes(finalLease.spec?.holderIdentity ?? ''));
+  t.equal(finalLease.spec?.leaseTransitions, 1);
 });
 
 /** Returns a function that gives the text received so far. */
@@ -408,14 +408,14 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     { timeoutMs: waitTimeoutMs },
   );
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  const [out, stderrText] = [collectText(stdout), collectText(stderr)];
+  const [stdoutText, stderrText] = [collectText(stdout), collectText(stderr)];
   const status = await new Promise<V1Status>((resolve, reject) => {
     const command = ['sh', '-c', 'read line; echo "out $line"; echo err >&2; exit 7'];
     new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, resolve).catch(reject);
     stdin.write('in\n');
   });
   t.match(status, { status: 'Failure', reason: 'NonZeroExitCode', details: { causes: [{ message: '7' }] } });
-  t.equal(out(), 'out in\n');
+  t.equal(stdoutText(), 'out in\n');
   t.equal(stderrText(), 'err\n');
 
   const logs = new PassThrough();

@@ -154,7 +154,7 @@ t.test(
     await kubectlInNamespace('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
     // For the role `endpointslice`, Prometheus 2.34 needs a version that Kubernetes 1.25 has removed.
     const roles = ['endpoints', 'ingress', 'node', 'pod', 'service'];
-    const jobs = roles.map((role) => ({
+    const scrapeJobs = roles.map((role) => ({
       job_name: role,
       kubernetes_sd_configs: [
         { role, kubeconfig_file: cluster.kubeconfig, namespaces: { names: ['watched'] } },
@@ -164,7 +164,7 @@ t.test(
     }));
     const address = '127.0.0.1:19090';
     const prometheus = runInBackground(await fetchPrometheus(), [
-      `--config.file=${writeTempFile('prometheus.yml', JSON.stringify({ scrape_configs: jobs }))}`,
+      `--config.file=${writeTempFile('prometheus.yml', JSON.stringify({ scrape_configs: scrapeJobs }))}`,
       `--storage.tsdb.path=${join(folder, 'series')}`,
       `--web.listen-address=${address}`,
     ]);

@@ -7,7 +7,7 @@ import { echoManifest, echoUrl, untilPods, waitTimeoutMs } from '../src/echo.js'
 import { curl, podsBehind } from '../src/http.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
-import { kill, underLoad } from '../src/under-load.js';
+import { killComponent, underLoad } from '../src/under-load.js';
 
 /**
  * Tests the lifecycle of a cluster whose components run as separate processes. kills.long.test.ts kills every
@@ -59,8 +59,8 @@ t.test(
   'kill -9 of the Raft leader: writes and requests continue, and no acknowledged write is lost',
   async (t) => {
     const { name } = await cluster.withRole('etcd-raft', 'leader');
-    const outcome = await underLoad(cluster, 'leader', () => kill(cluster, name));
-    t.strictSame(outcome.lost, []);
+    const outcome = await underLoad(cluster, 'leader', () => killComponent(cluster, name));
+    t.strictSame(outcome.lostWrites, []);
     await cluster.untilReady();
   },
 );

@@ -8,7 +8,7 @@ import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root, type TestCluster } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
-import { lostFacts, recordedFacts } from '../src/compatibility/facts.js';
+import { findLostFacts, recordedFacts } from '../src/compatibility/facts.js';
 import { withSession } from '../src/compatibility/session.js';
 import { until } from '../src/run.js';
 
@@ -17,7 +17,7 @@ await withSession(root, async ({ cluster, observe }) => {
     const recorded = recordedFacts('observed.json');
     for (const call of compatibilityCalls.filter(({ isSlow }) => !(isSlow && isBrief))) {
       const expectedFacts = recorded[call.line];
-      t.strictSame(lostFacts(expectedFacts, await observe(call, expectedFacts)), [], call.line);
+      t.strictSame(findLostFacts(expectedFacts, await observe(call, expectedFacts)), [], call.line);
     }
   });
   await t.test('only the Kubernetes API shows a Secret value that appears in a runtime error', (t) =>

@@ -8,7 +8,7 @@ import t from 'tap';
 import { root } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
 import { collectDeclaredFacts } from '../src/compatibility/declared.js';
-import { fixturesFolder, jsonFacts, lostFacts, recordedFacts, releaseFolders } from '../src/compatibility/facts.js';
+import { fixturesFolder, jsonFacts, findLostFacts, recordedFacts, releaseFolders } from '../src/compatibility/facts.js';
 import { run } from '../src/run.js';
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compatibility-'));
@@ -34,7 +34,7 @@ function compareTypes({ released, current }: { readonly released: string; readon
 t.test('released commands, flags, defaults, names and scenario syntax still exist', async (t) => {
   const currentFacts = await collectDeclaredFacts(root);
   for (const [subject, facts] of Object.entries(recordedFacts('declared.json'))) {
-    t.strictSame(lostFacts(facts, currentFacts[subject]), [], subject);
+    t.strictSame(findLostFacts(facts, currentFacts[subject]), [], subject);
   }
 });
 
@@ -47,7 +47,7 @@ t.test('code for the released library types still compiles', async (t) => {
 
 t.test('compatibility.long.test.ts still makes every recorded call', async (t) => {
   t.strictSame(
-    lostFacts(
+    findLostFacts(
       Object.keys(recordedFacts('observed.json')),
       compatibilityCalls.map(({ line }) => line),
     ),
@@ -58,13 +58,13 @@ t.test('compatibility.long.test.ts still makes every recorded call', async (t) =
 t.test('a renamed or narrowed option is detected, and a new one passes', async (t) => {
   const modifiedTypes = join(scratch, 'types');
   cpSync(currentTypes, modifiedTypes, { recursive: true });
-  const original = readFileSync(join(modifiedTypes, 'options.d.ts'), 'utf8');
+  const originalSource = readFileSync(join(modifiedTypes, 'options.d.ts'), 'utf8');
   for (const [replacement, passes] of [
     ['ports?: number', false],
     ['port?: 1', false],
     ['more?: 1; port?: number', true],
   ] as const) {
-    writeFileSync(join(modifiedTypes, 'options.d.ts'), original.replace('port?: number', replacement));
+    writeFileSync(join(modifiedTypes, 'options.d.ts'), originalSource.replace('port?: number', replacement));
     t.equal((await compareTypes({ released: currentTypes, current: modifiedTypes })).code === 0, passes, replacement);
   }
 });
@@ -72,7 +72,7 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
 t.test('removed fields, changed values and changed units are detected, and additions pass', async (t) => {
   const row = { url: 'http://a', text: 'works', timeMs: 1.8e12 };
   const factsOf = (rows: readonly object[]) => jsonFacts([rows], { values: /url/ });
-  const lost = (...rows: object[]) => lostFacts(factsOf([row]), factsOf(rows));
+  const lost = (...rows: object[]) => findLostFacts(factsOf([row]), factsOf(rows));
   t.strictSame(lost({}, { ...row, text: 'is ready', more: 1 }), []);
   t.strictSame(lost({ url: 'tcp://a', timeMs: 5 }), [
     '[].text has one type',
@@ -84,7 +84,7 @@ t.test('removed fields, changed values and changed units are detected, and addit
 
 t.test('a changed duration unit and an array item of the wrong type are detected', async (t) => {
   const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
-  const lost = (...tookMs: unknown[]) => lostFacts(factsOf([1_500, 0]), factsOf(tookMs));
+  const lost = (...tookMs: unknown[]) => findLostFacts(factsOf([1_500, 0]), factsOf(tookMs));
   t.strictSame(lost(9_000), []);
   for (const rescaledDuration of [1.5, 2, 1_500_000]) t.strictSame(lost(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
   t.strictSame(lost(1_500, '0'), ['.tookMs[] has one type']);
@@ -94,5 +94,5 @@ t.test('each release since 0.14.1 is recorded before the changelog gets another 
   const sections: string[] = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').match(/(?<=^## )\S+/gm) ?? [];
   const required = ['0.13.0', '0.14.1', ...sections.slice(1, sections.indexOf('0.14.1'))];
   const recorded = releaseFolders().map((folder) => readFileSync(join(folder, 'version'), 'utf8').trim());
-  t.strictSame(lostFacts(required, recorded), [], 'see e2e/fixtures/compatibility/README.md');
+  t.strictSame(findLostFacts(required, recorded), [], 'see e2e/fixtures/compatibility/README.md');
 });

@@ -76,7 +76,7 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
       for (const resource of ['deployment/web', 'statefulset/db', 'daemonset/agent']) {
         await kubectl('set', 'image', resource, 'main=no-such-image:1');
         const app = resource.split('/')[1];
-        const images = async () =>
+        const listPodImages = async () =>
           (
             await kubectl(
               'get',
@@ -88,10 +88,10 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
           ).split(' ');
         await until(
           'a new pod exists',
-          async () => (await images()).includes('no-such-image:1'),
+          async () => (await listPodImages()).includes('no-such-image:1'),
           waitOptions,
         );
-        t.ok((await images()).includes('busybox'), `${resource}: pods with the old image remain`);
+        t.ok((await listPodImages()).includes('busybox'), `${resource}: pods with the old image remain`);
         await kubectl('rollout', 'undo', resource);
         // A StatefulSet waits for pods that are not ready. Kubernetes documents that such
         // a pod must be deleted manually.
@@ -99,7 +99,7 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
         await kubectl('rollout', 'status', resource, '--timeout=60s');
         await until(
           'all pods have the previous image',
-          async () => (await images()).every((image) => image === 'busybox'),
+          async () => (await listPodImages()).every((image) => image === 'busybox'),
           waitOptions,
         );
       }

@@ -50,7 +50,7 @@ async function runInTerminal(command: string): Promise<void> {
  * Returns the layout problems of the open view on each screen. A shortened test run (`isBrief`) checks only
  * one theme per view.
  */
-async function layoutProblemsOf(name: string): Promise<string[]> {
+async function findLayoutProblems(name: string): Promise<string[]> {
   const problems: string[] = [];
   const usedThemes = isBrief ? themes.filter((_, index) => index === checkedViews.size % 2) : themes;
   checkedViews.add(name);
@@ -86,9 +86,9 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
   // A paused cluster still serves reads, and the views stop changing.
   await press('Pause');
-  t.strictSame(await layoutProblemsOf('terminal'), []);
+  t.strictSame(await findLayoutProblems('terminal'), []);
   await press('Hide');
-  t.strictSame(await layoutProblemsOf('topology'), []);
+  t.strictSame(await findLayoutProblems('topology'), []);
 });
 
 /** The path of each view, and an element that appears with its content. */
@@ -116,24 +116,24 @@ const views = {
 t.test('the text of every view is readable', waitOptions, async (t) => {
   for (const [name, [path, selector]] of Object.entries(views)) {
     await openView(path, selector);
-    t.strictSame(await layoutProblemsOf(name), [], name);
+    t.strictSame(await findLayoutProblems(name), [], name);
   }
   await page.getByRole('link', { name: 'create Deployment default/web' }).click();
   await waitForVisible('.tree-span');
-  t.strictSame(await layoutProblemsOf('trace'), [], 'trace');
+  t.strictSame(await findLayoutProblems('trace'), [], 'trace');
   await press('Sequence');
   await waitForVisible('.sequence-label');
-  t.strictSame(await layoutProblemsOf('sequence'), [], 'sequence');
+  t.strictSame(await findLayoutProblems('sequence'), [], 'sequence');
   await openView('/objects/pods', '.o-grid-row');
   await page
     .getByRole('link', { name: /^payment-gateway-/ })
     .first()
     .click();
   await waitForVisible('.pod-findings li');
-  t.strictSame(await layoutProblemsOf('pod'), [], 'pod');
+  t.strictSame(await findLayoutProblems('pod'), [], 'pod');
   await page.getByRole('link', { name: 'Why this node?' }).click();
   await waitForVisible('.o-matrix');
-  t.strictSame(await layoutProblemsOf('decision'), [], 'decision');
+  t.strictSame(await findLayoutProblems('decision'), [], 'decision');
 });
 
 t.test('after a reload, the Raft view lists the earlier election', waitOptions, async (t) => {
@@ -144,7 +144,7 @@ t.test('after a reload, the Raft view lists the earlier election', waitOptions, 
 
 t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   await openView('/start/4', '.guide ~ main .pod');
-  t.strictSame(await layoutProblemsOf('first-steps'), [], 'first steps');
+  t.strictSame(await findLayoutProblems('first-steps'), [], 'first steps');
   await openView('/start/10', '.elector-leader');
   await press('Kill the leader, and stop time');
   const stepDescription = page.locator('.stepper[aria-busy=false] .stepper-words');
@@ -161,19 +161,19 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
     'a member that is down shows no timer or log entries',
   );
   t.ok((await page.locator('.elector-entry-committed').count()) > 0);
-  t.strictSame(await layoutProblemsOf('election'), [], 'election');
+  t.strictSame(await findLayoutProblems('election'), [], 'election');
   t.strictSame(pageErrors, []);
 });
 
 t.test('the layout check finds each kind of problem', waitOptions, async (t) => {
-  const mistakes = {
+  const brokenStyles = {
     overlap: 'margin-bottom: -1.2em',
     clipped: 'width: 3em; overflow: hidden',
     'outside of its box': 'margin-left: 9em',
     'too small': 'font-size: 6px',
   };
   const memberLabel = page.locator('.elector-facts strong').first();
-  for (const [fault, style] of Object.entries(mistakes)) {
+  for (const [fault, style] of Object.entries(brokenStyles)) {
     await memberLabel.evaluate((element, text) => (element.style.cssText = text), style);
     t.match((await textLayoutProblems(page)).join('\n'), `${fault}: "etcd-raft-0"`);
   }

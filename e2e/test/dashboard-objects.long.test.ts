@@ -18,7 +18,7 @@ t.teardown(async () => {
   await cluster.remove();
 });
 
-const manifest = (object: object) => JSON.stringify(object);
+const toJson = (object: object) => JSON.stringify(object);
 const shellContainer = (script: string) => ({
   name: 'main',
   image: 'busybox',
@@ -38,7 +38,7 @@ const workload = (kind: string, name: string, spec: object, podSpec: object) => 
     },
   },
 });
-const onHollowNodes = {
+const hollowNodePlacement = {
   nodeSelector: { type: 'hollow' },
   tolerations: [{ key: 'hollow.kubelab.dev/node', operator: 'Exists' }],
 };
@@ -51,7 +51,7 @@ const crashingPod = {
 };
 const manifests: readonly object[] = [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'crowd' } },
-  workload('Deployment', 'crowd', { replicas: podCount }, { ...onHollowNodes, containers: [shellContainer('')] }),
+  workload('Deployment', 'crowd', { replicas: podCount }, { ...hollowNodePlacement, containers: [shellContainer('')] }),
   workload('Deployment', 'web', { replicas: 3 }, { containers: [shellContainer('sleep 10000')] }),
   workload(
     'StatefulSet',
@@ -90,7 +90,7 @@ const manifests: readonly object[] = [
 
 async function apply(...objects: readonly object[]): Promise<void> {
   for (const object of objects) {
-    await cluster.kubectl().applyText(manifest(object));
+    await cluster.kubectl().applyText(toJson(object));
   }
 }
 
@@ -421,8 +421,8 @@ t.test(
     await page.locator('.o-events td', { hasText: 'long ago expired' }).waitFor();
     await navigate('#/history?object=configmaps%2Fdefault%2Fwitness');
     await page.getByRole('link', { name: /^Trace [0-9a-f]{8}$/ }).click();
-    const logs = await page.getByRole('link', { name: 'Log lines' }).getAttribute('href');
-    t.match(logs, /^#\/logs\?traceId=[0-9a-f]{32}$/);
+    const logsHref = await page.getByRole('link', { name: 'Log lines' }).getAttribute('href');
+    t.match(logsHref, /^#\/logs\?traceId=[0-9a-f]{32}$/);
   },
 );
 

@@ -219,8 +219,8 @@ t.test('the Raft view shows a new leader, and can rewind to the old leader', asy
   await open('#/raft');
   await page.locator('.raft-leader').waitFor();
   const leader = (await page.locator('.raft-leader h2').textContent()) ?? '';
-  const moment = page.getByRole('slider', { name: 'Moment' });
-  const timeBeforeKill = await moment.inputValue();
+  const timeSlider = page.getByRole('slider', { name: 'Moment' });
+  const timeBeforeKill = await timeSlider.inputValue();
   await cluster.kubelab('kill', leader);
   await page
     .locator('.raft-events li', { hasText: /leader in term/ })
@@ -231,7 +231,7 @@ t.test('the Raft view shows a new leader, and can rewind to the old leader', asy
     async () => (await page.locator('.raft-leader h2').allTextContents()).some((name) => name !== leader),
     { timeoutMs: waitTimeoutMs },
   );
-  await moment.fill(timeBeforeKill);
+  await timeSlider.fill(timeBeforeKill);
   await page.waitForSelector('text=Go to live');
   t.equal(
     (await page.locator('.raft-leader h2').textContent()) ?? '',
@@ -298,13 +298,13 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
   await kubectl('rollout', 'status', 'deployment/victim', `--timeout=${waitTimeoutMs}ms`);
   await open('#/chaos');
   await page.getByRole('button', { name: 'Start watching' }).click();
-  const kinds = page.locator('.fault-kinds button');
+  const kindButtons = page.locator('.fault-kinds button');
   t.strictSame(
-    (await kinds.allTextContents()).sort(),
+    (await kindButtons.allTextContents()).sort(),
     [...Object.keys(faultForms), ...containerFaults].sort(),
   );
   for (const [title, { typed = {}, healButton }] of Object.entries(faultForms)) {
-    await kinds.filter({ hasText: new RegExp(`^${title}$`) }).click();
+    await kindButtons.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
     const submit = page.locator('.fault-submit');
     const confirmation = page.locator('.chaos-message', { hasText: `${await submit.textContent()}: done` });
@@ -417,8 +417,8 @@ t.test('the dashboard can be killed: its page reconnects, and the user stays sig
   const { page, open } = currentDashboard();
   await open('#/');
   // Start waiting for the message first, because `kubelab kill` returns only after dashboard-0 has restarted.
-  const lost = page.waitForSelector('text=Connection lost');
-  await Promise.all([lost, cluster.kubelab('kill', 'dashboard-0')]);
+  const connectionLostNotice = page.waitForSelector('text=Connection lost');
+  await Promise.all([connectionLostNotice, cluster.kubelab('kill', 'dashboard-0')]);
   await page.locator('.health-good, .health-bad', { hasText: 'ready' }).waitFor({ timeout: waitTimeoutMs });
   t.equal(await page.locator('.sign-in').count(), 0);
 });
@@ -444,7 +444,7 @@ t.test('the skip link gets focus first, and every control has an accessible name
   for (const view of ['', 'raft', 'traces', 'chaos', 'recording']) {
     await open(`#/${view}`);
     await page.locator('h1').waitFor();
-    const nameless = await page
+    const unnamedControls = await page
       .locator('button, a, input, select')
       .evaluateAll((controls) =>
         controls
@@ -456,6 +456,6 @@ t.test('the skip link gets focus first, and every control has an accessible name
           )
           .map((control) => control.outerHTML),
       );
-    t.strictSame(nameless, [], view);
+    t.strictSame(unnamedControls, [], view);
   }
 });

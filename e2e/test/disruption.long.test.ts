@@ -58,7 +58,7 @@ spec:
 let urls: readonly string[] = [];
 let load: ServiceLoad;
 
-async function nodesOfPods(): Promise<string[]> {
+async function listReadyPodNodes(): Promise<string[]> {
   return (await readyPods(cluster.kubectl(), 'web')).map(({ node }) => node);
 }
 
@@ -110,14 +110,14 @@ t.test('a drain waits for the disruption budget, and continues when the budget a
   const blockedDrain = await kubectl.result([...drainArgs, '--timeout=8s']);
   t.not(blockedDrain.code, 0);
   t.match(blockedDrain.stderr, "Cannot evict pod as it would violate the pod's disruption budget");
-  t.equal((await nodesOfPods()).length, replicas, 'nothing was evicted');
+  t.equal((await listReadyPodNodes()).length, replicas, 'nothing was evicted');
 
   const pendingDrain = kubectl.result([...drainArgs, '--timeout=90s']);
   await kubectl('patch', 'pdb', 'web', '--type=merge', '-p', `{"spec":{"minAvailable":${replicas - 1}}}`);
   const drainResult = await pendingDrain;
   t.equal(drainResult.code, 0, drainResult.stderr);
   t.match(drainResult.stdout, 'node/node-2 drained');
-  t.notOk((await nodesOfPods()).includes('node-2'));
+  t.notOk((await listReadyPodNodes()).includes('node-2'));
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   expectNoFailures(t, load, 'while the node was drained');
   await kubectl('uncordon', 'node-2');
@@ -130,7 +130,7 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   await until(
     'all pods are ready on the other nodes',
     async () => {
-      const nodes = await nodesOfPods();
+      const nodes = await listReadyPodNodes();
       return nodes.filter((node) => node !== 'node-1').length === replicas;
     },
     waitOptions,

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { findFreePorts, memberPki, requireEtcd, type StoreProcess, startEtcd, startMember } from '../src/etcd.js';
+import { findFreePorts, createMemberPki, requireEtcd, type StoreProcess, startEtcd, startMember } from '../src/etcd.js';
 import { run } from '../src/run.js';
 
 /**
@@ -15,7 +15,7 @@ let stores: readonly StoreProcess[] = [];
 
 t.before(async () => {
   await requireEtcd();
-  const pki = await memberPki(join(scratch, 'pki'));
+  const pki = await createMemberPki(join(scratch, 'pki'));
   stores = await Promise.all([
     startMember({ name: 'm', dataDirectory: join(scratch, 'own'), pki, ports: await findFreePorts() }),
     startEtcd({ name: 'm', dataDirectory: join(scratch, 'etcd'), pki, ports: await findFreePorts() }),
@@ -41,10 +41,10 @@ interface Command {
 /**
  * IDs of leases in the order in which they were granted. Commands refer to them as LEASE0, LEASE1 and so on.
  */
-const leases = new Map<StoreProcess, string[]>();
+const leaseIdsByStore = new Map<StoreProcess, string[]>();
 
 async function runCommand(store: StoreProcess, { args, input = '' }: Command): Promise<CommandResult> {
-  const leaseIds = leases.get(store) ?? [];
+  const leaseIds = leaseIdsByStore.get(store) ?? [];
   const resolvedArgs = args.map((arg) =>
     arg.replace(/LEASE(\d)/, (_, index: string) => leaseIds[Number(index)] ?? 'none'),
   );
@@ -53,9 +53,9 @@ async function runCommand(store: StoreProcess, { args, input = '' }: Command): P
     input,
   });
   const [, grantedLeaseId] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
-  if (args.includes('grant') && grantedLeaseId !== undefined) leases.set(store, [...leaseIds, grantedLeaseId]);
+  if (args.includes('grant') && grantedLeaseId !== undefined) leaseIdsByStore.set(store, [...leaseIds, grantedLeaseId]);
   const normalize = (output: string) =>
-    (leases.get(store) ?? [])
+    (leaseIdsByStore.get(store) ?? [])
       .reduce(
         (text, id, index) =>
           text.replaceAll(id, `LEASE${index}`).replaceAll(String(BigInt(`0x${id}`)), `LEASE${index}`),
@@ -82,8 +82,8 @@ function sortMembersByName(text: string): string {
   const lines = text
     .replaceAll(/(?<=^ETCD_INITIAL_CLUSTER=").*(?="$)/gm, (members) => members.split(',').sort().join(','))
     .split('\n');
-  const isList = lines.some((line) => line.startsWith('MEMBER, '));
-  return (isList ? lines.sort() : lines).join('\n');
+  const isMemberList = lines.some((line) => line.startsWith('MEMBER, '));
+  return (isMemberList ? lines.sort() : lines).join('\n');
 }
 
 const command = (...args: readonly string[]): Command => ({ args });
@@ -92,9 +92,9 @@ const commandLine = (line: string): Command => ({ args: line.split(' ') });
 
 async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
-    const [kubelab, etcdResult] = await Promise.all(stores.map((store) => runCommand(store, command)));
+    const [kubelabResult, etcdResult] = await Promise.all(stores.map((store) => runCommand(store, command)));
     t.strictSame(
-      kubelab,
+      kubelabResult,
       etcdResult,
       `etcdctl ${command.args.join(' ').slice(0, 100)} ${(command.input ?? '').slice(0, 60)}`,
     );
@@ -158,7 +158,7 @@ t.test('keys', async (t) => {
 
 t.test('transactions', async (t) => {
   const txn = (input: string): Command => ({ args: ['txn'], input });
-  const many = (count: number) => Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
+  const putLines = (count: number) => Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
   await assertSameResults(t, [
     commandLine('put t x'),
     txn('value("t") = "x"\n\nput t y\nget t\n\nget t\n\n'),
@@ -168,8 +168,8 @@ t.test('transactions', async (t) => {
     txn('value("a") > "0"\nvalue("a") < "z"\nvalue("a") != "q"\n\nget a --limit=1\n\nget b\n\n'),
     txn('\nput t a\nput t b\n\n\n'),
     txn('\nput t a\ndel t\n\n\n'),
-    txn(`\n${many(128)}\n\n\n`),
-    txn(`\n${many(129)}\n\n\n`),
+    txn(`\n${putLines(128)}\n\n\n`),
+    txn(`\n${putLines(129)}\n\n\n`),
     txn('\nget t/ --prefix --keys-only --limit=3\n\n\n'),
     txn('nonsense\n\n\n\n'),
     { args: ['txn', '-w', 'json'], input: '\nput j 1\nget j\n\n\n' },

@@ -7,7 +7,7 @@ import {
   etcdPeerUrl,
   findFreePorts,
   type MemberOptions,
-  memberPki,
+  createMemberPki,
   pkiFiles,
   requireEtcd,
   restoreMember,
@@ -39,7 +39,7 @@ async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StorePro
 
 t.before(async () => {
   await requireEtcd();
-  await memberPki(tempPath('pki'));
+  await createMemberPki(tempPath('pki'));
 });
 
 t.teardown(async () => {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
-import { minimal, testCluster } from '../src/cluster.js';
+import { minimalConfig, testCluster } from '../src/cluster.js';
 import { createEtcdctl, type Etcdctl, pkiFiles, startMember } from '../src/etcd.js';
 import { run, runInBackground, until } from '../src/run.js';
 
@@ -11,10 +11,10 @@ skipFileIf(missingPrograms('etcdctl'));
  * Runs Debian's unmodified etcdctl (etcd-client, 3.4) against the members of a cluster. The expected output
  * is what it prints for etcd 3.4. etcdctl-snapshot.long.test.ts tests snapshots, the quota and `check perf`.
  */
-const cluster = testCluster({ port: 13_443, nodes: 1, config: { ...minimal, members: 3 } });
+const cluster = testCluster({ port: 13_443, nodes: 1, config: { ...minimalConfig, members: 3 } });
 let etcdctl: Etcdctl = createEtcdctl({});
 
-const json = async (...args: readonly string[]) => JSON.parse(await etcdctl(...args, '-w', 'json'));
+const etcdctlJson = async (...args: readonly string[]) => JSON.parse(await etcdctl(...args, '-w', 'json'));
 const endpoints = () => (etcdctl.environment.ETCDCTL_ENDPOINTS ?? '').split(',');
 const etcdctlInBackground = (...args: readonly string[]) =>
   runInBackground('etcdctl', args, { env: etcdctl.environment });
@@ -65,7 +65,7 @@ t.test('put, get with its flags, del', async (t) => {
     'k/a\n\n',
   );
   t.equal(await etcdctl('get', 'k/a', '--hex'), '\\x6b\\x2f\\x61\n\\x31\n');
-  const { revision } = (await json('get', 'k/a')).header;
+  const { revision } = (await etcdctlJson('get', 'k/a')).header;
   await etcdctl('put', 'k/a', 'later');
   t.equal(await etcdctl('get', 'k/a', `--rev=${revision}`, '--print-value-only'), '1\n');
   t.equal(await etcdctl('put', 'k/a', 'now', '--prev-kv'), 'OK\nk/a\nlater\n');
@@ -98,7 +98,7 @@ t.test('txn: all kinds of compares, both branches', async (t) => {
 });
 
 t.test('watch: from a revision, by prefix, with previous values', async (t) => {
-  const { revision } = (await json('put', 'w/a', '1')).header;
+  const { revision } = (await etcdctlJson('put', 'w/a', '1')).header;
   await etcdctl('put', 'w/a', '2');
   await etcdctl('del', 'w/a');
   const watch = runInBackground('etcdctl', ['watch', 'w/', '--prefix', `--rev=${revision}`, '--prev-kv'], {
@@ -132,32 +132,32 @@ t.test('interactive watch: several on one stream, progress, invalid commands', a
 
 t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
   const grantOutput = await etcdctl('lease', 'grant', '600');
-  const id = /^lease ([0-9a-f]+) granted with TTL\(600s\)/.exec(grantOutput)?.[1] ?? '';
-  t.not(id, '');
-  await etcdctl('put', 'leased', 'v', `--lease=${id}`);
+  const leaseId = /^lease ([0-9a-f]+) granted with TTL\(600s\)/.exec(grantOutput)?.[1] ?? '';
+  t.not(leaseId, '');
+  await etcdctl('put', 'leased', 'v', `--lease=${leaseId}`);
   t.match(
-    await etcdctl('lease', 'timetolive', id, '--keys'),
+    await etcdctl('lease', 'timetolive', leaseId, '--keys'),
     /TTL\(600s\), remaining\(\d+s\), attached keys\(\[leased\]\)/,
   );
-  t.match(await etcdctl('lease', 'keep-alive', '--once', id), /keepalived with TTL\(600\)/);
-  t.match(await etcdctl('lease', 'list'), new RegExp(id));
-  t.match(await etcdctl('lease', 'revoke', id), /revoked/);
+  t.match(await etcdctl('lease', 'keep-alive', '--once', leaseId), /keepalived with TTL\(600\)/);
+  t.match(await etcdctl('lease', 'list'), new RegExp(leaseId));
+  t.match(await etcdctl('lease', 'revoke', leaseId), /revoked/);
   t.equal(await etcdctl('get', 'leased'), '');
-  t.match((await etcdctl.result('lease', 'revoke', id)).stderr, /requested lease not found/);
-  t.equal(await etcdctl('lease', 'timetolive', id), `lease ${id} already expired\n`);
+  t.match((await etcdctl.result('lease', 'revoke', leaseId)).stderr, /requested lease not found/);
+  t.equal(await etcdctl('lease', 'timetolive', leaseId), `lease ${leaseId} already expired\n`);
   const renewedLease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
-  const keeping = etcdctlInBackground('lease', 'keep-alive', renewedLease);
+  const keepAlive = etcdctlInBackground('lease', 'keep-alive', renewedLease);
   await until(
     'the lease is renewed repeatedly',
-    async () => keeping.output().stdout.split('keepalived with TTL(2)').length > 6,
+    async () => keepAlive.output().stdout.split('keepalived with TTL(2)').length > 6,
     { timeoutMs: 20_000 },
   );
   t.match(await etcdctl('lease', 'timetolive', renewedLease), /granted with TTL\(2s\), remaining\([012]s\)/);
   await etcdctl('lease', 'revoke', renewedLease);
-  await until('the revocation is seen', async () => keeping.output().stdout.includes('expired or revoked'), {
+  await until('the revocation is seen', async () => keepAlive.output().stdout.includes('expired or revoked'), {
     timeoutMs: 10_000,
   });
-  await keeping.stop();
+  await keepAlive.stop();
   const short = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
   await etcdctl('put', 'short', 'v', `--lease=${short}`);
   await until('the key expires', async () => (await etcdctl('get', 'short')) === '', { timeoutMs: 15_000 });
@@ -169,7 +169,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
       (await etcdctl.result('endpoint', 'health')).stderr,
     /is healthy/,
   );
-  const status: EndpointStatus[] = await json('endpoint', 'status');
+  const status: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
   t.equal(status.length, 3);
   t.equal(new Set(status.map((endpoint) => endpoint.Status.leader)).size, 1);
   for (const { Status: memberStatus } of status) {
@@ -180,7 +180,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
     t.ok(memberStatus.dbSize >= memberStatus.dbSizeInUse && memberStatus.dbSizeInUse > 0);
   }
   t.match(await etcdctl('endpoint', 'status', '-w', 'table'), /ENDPOINT.*IS LEADER/);
-  const { revision } = (await json('put', 'c', '1')).header;
+  const { revision } = (await etcdctlJson('put', 'c', '1')).header;
   await etcdctl('put', 'c', '2');
   t.match(await etcdctl('compaction', `${revision + 1}`, '--physical'), /compacted revision/);
   t.match(
@@ -193,7 +193,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
   await until(
     'all members have the same hash',
     async () => {
-      const hashes: { HashKV: { hash: number } }[] = await json('endpoint', 'hashkv');
+      const hashes: { HashKV: { hash: number } }[] = await etcdctlJson('endpoint', 'hashkv');
       return new Set(hashes.map((response) => response.HashKV.hash)).size === 1 && hashes.length === 3;
     },
     { timeoutMs: 10_000 },
@@ -202,7 +202,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
 
 t.test('member list, transfer of leadership, add and remove of a member that never started', async (t) => {
   t.match(await etcdctl('member', 'list'), /^[0-9a-f]{1,16}, started, etcd-raft-0, https:/m);
-  const status: EndpointStatus[] = await json('endpoint', 'status');
+  const status: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
   const follower = status.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
   const leader = status.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
   const followerLine = (await etcdctl('member', 'list'))
@@ -211,17 +211,17 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
   const followerId = followerLine?.split(',')[0] ?? '';
   t.match(await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId), /Leadership transferred from/);
   const addOutput = await etcdctl('member', 'add', 'newcomer', '--learner', '--peer-urls=https://127.0.0.1:9');
-  const id = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
+  const memberId = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
   t.match(
-    (await etcdctl.result('member', 'promote', id)).stderr,
+    (await etcdctl.result('member', 'promote', memberId)).stderr,
     /can only promote a learner member which is in sync with leader/,
   );
   t.match(
     await etcdctl('member', 'list'),
-    new RegExp(`^${id}, unstarted, , https://127.0.0.1:9, , true$`, 'm'),
+    new RegExp(`^${memberId}, unstarted, , https://127.0.0.1:9, , true$`, 'm'),
   );
-  t.match(await etcdctl('member', 'update', id, '--peer-urls=https://127.0.0.1:10'), /updated in cluster/);
-  t.match(await etcdctl('member', 'remove', id), /removed from cluster/);
+  t.match(await etcdctl('member', 'update', memberId, '--peer-urls=https://127.0.0.1:10'), /updated in cluster/);
+  t.match(await etcdctl('member', 'remove', memberId), /removed from cluster/);
 });
 
 t.test('a member is added as a learner, started, promoted and removed', async (t) => {
@@ -234,7 +234,7 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
     '--learner',
     `--peer-urls=https://127.0.0.1:${ports.peer}`,
   );
-  const id = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
+  const memberId = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
   t.match(addOutput, /ETCD_INITIAL_CLUSTER_STATE="existing"/);
   // Use the value that etcdctl printed, but with addresses in the form of kubelab's flag.
   const [, initialMembers = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(addOutput) ?? [];
@@ -250,7 +250,7 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
     await until(
       'the learner has started',
       async () =>
-        new RegExp(`^${id}, started, ${name}, .*, true$`, 'm').test(await etcdctl('member', 'list')),
+        new RegExp(`^${memberId}, started, ${name}, .*, true$`, 'm').test(await etcdctl('member', 'list')),
       { timeoutMs: 10_000 },
     );
     t.match(await learner.etcdctl('endpoint', 'status'), /, false, true, \d+, \d+, \d+, /);
@@ -258,14 +258,14 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
     t.equal(await learner.etcdctl('get', 'for/learner', '--consistency=s', '--print-value-only'), 'too\n');
     await until(
       'the learner is promoted',
-      async () => (await etcdctl('member', 'promote', id)).includes('promoted in cluster'),
+      async () => (await etcdctl('member', 'promote', memberId)).includes('promoted in cluster'),
       { timeoutMs: 10_000 },
     );
-    t.match((await etcdctl.result('member', 'promote', id)).stderr, /can only promote a learner member/);
+    t.match((await etcdctl.result('member', 'promote', memberId)).stderr, /can only promote a learner member/);
     t.equal(await learner.etcdctl('put', 'from/voter', '1'), 'OK\n');
     t.equal(await learner.etcdctl('get', 'from/voter', '--print-value-only'), '1\n');
   } finally {
-    t.match(await etcdctl('member', 'remove', id), /removed from cluster/);
+    t.match(await etcdctl('member', 'remove', memberId), /removed from cluster/);
     await learner.stop();
   }
   t.equal((await etcdctl('member', 'list')).trim().split('\n').length, 3);
@@ -277,11 +277,11 @@ t.test('lock, elect, make-mirror', async (t) => {
   await until('alice is elected', async () => candidate.output().stdout.includes('alice'), {
     timeoutMs: 10_000,
   });
-  const listening = etcdctlInBackground('elect', '--listen', 'office');
-  await until('the listener sees alice', async () => listening.output().stdout.includes('alice'), {
+  const listener = etcdctlInBackground('elect', '--listen', 'office');
+  await until('the listener sees alice', async () => listener.output().stdout.includes('alice'), {
     timeoutMs: 10_000,
   });
-  await Promise.all([candidate.stop(), listening.stop()]);
+  await Promise.all([candidate.stop(), listener.stop()]);
   await etcdctl('put', 'from/a', '1');
   const [endpoint = ''] = endpoints();
   const mirror = runInBackground(

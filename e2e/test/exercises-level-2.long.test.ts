@@ -1,12 +1,12 @@
 import t from 'tap';
 import { tryExercises } from '../src/course.js';
-import { learnerShell } from '../src/learner-shell.js';
+import { startLearnerShell } from '../src/learner-shell.js';
 
 /**
  * Runs the course's level 2 exercises on a real cluster with a real kubectl. course.long.test.ts runs the
  * same exercises on the simulated browser cluster. Each level has its own file to limit the run time.
  */
-const runCommand = await learnerShell(t, 18_643);
+const runCommand = await startLearnerShell(t, 18_643);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
   tryExercises(t, runCommand, ({ level, runsInTab }) => level === 2 && runsInTab),

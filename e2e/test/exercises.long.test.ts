@@ -1,13 +1,13 @@
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { tryExercises, tryRepairs } from '../src/course.js';
-import { learnerShell } from '../src/learner-shell.js';
+import { startLearnerShell } from '../src/learner-shell.js';
 
 /**
  * Runs the exercises that the simulated browser cluster cannot run, on a real cluster. Also runs the exercise
  * "forbidden", whose objects the chaos engine has no permission to create.
  */
-const runCommand = await learnerShell(t, 28_843);
+const runCommand = await startLearnerShell(t, 28_843);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
   tryExercises(t, runCommand, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),

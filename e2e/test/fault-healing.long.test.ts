@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { nodeNames } from '@kubelab/kubelet';
+import { nodeResourceNames } from '@kubelab/kubelet';
 import t from 'tap';
 import { heal, inject, startServer, waitOptions } from '../src/fault-contract/on-cluster.js';
 import { startCluster } from '../src/fault-contract/on-processes.js';
@@ -12,14 +12,14 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   const nodeByPod = { frozen: 'node-1', cut: 'node-1', lost: 'node-2' };
   await Promise.all(Object.entries(nodeByPod).map(([name, node]) => startServer(cluster, name, node)));
   const pidOf = async (name: string) => String((await cluster.component(name)).pid);
-  const bridges = ['node-1', 'node-2'].map((node) => nodeNames(join(cluster.dataDirectory, node)).bridge);
+  const bridges = ['node-1', 'node-2'].map((node) => nodeResourceNames(join(cluster.dataDirectory, node)).bridge);
   /** Counts what the faults change on the host: nftables tables, routes and stopped processes. */
   const countFaultEffects = async (...commandPrefix: string[]) => {
-    const network = await mustRun('env', [...commandPrefix, 'sh', '-c', 'nft list tables; ip route']);
+    const networkState = await mustRun('env', [...commandPrefix, 'sh', '-c', 'nft list tables; ip route']);
     const processes = await mustRun('ps', ['-eww', '-o', 'state,args']);
     return {
-      tables: bridges.filter((name) => network.includes(`${name}-cut`)).length,
-      routes: bridges.filter((name) => network.includes(`dev ${name} `)).length,
+      tables: bridges.filter((name) => networkState.includes(`${name}-cut`)).length,
+      routes: bridges.filter((name) => networkState.includes(`dev ${name} `)).length,
       frozen: processes.match(/^T .*\/state\/started$/gm)?.length ?? 0,
     };
   };
@@ -34,12 +34,12 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
       () => kubectl('wait', '--for=condition=Ready', 'pods', '--all'),
       waitOptions,
     );
-    const ids: string[] = [];
+    const faultIds: string[] = [];
     for (const command of ['pause pod/frozen', 'isolate server=cut', 'power-off node-of/lost']) {
-      ids.push((await until(command, () => inject(cluster, command), waitOptions)).id);
+      faultIds.push((await until(command, () => inject(cluster, command), waitOptions)).id);
     }
     t.strictSame(await countFaultEffectsInCluster(), effectsOfAllFaults);
-    return () => Promise.all(ids.map((id) => heal(cluster, id)));
+    return () => Promise.all(faultIds.map((id) => heal(cluster, id)));
   };
 
   let healAll = await injectAll();

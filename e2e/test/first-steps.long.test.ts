@@ -34,12 +34,12 @@ const watchWorkers = `delete window.SharedWorker;
 
 /** Each page has its own storage, like another browser. */
 async function visit(url: string, width = 1280): Promise<Page> {
-  const opened = await browser.newPage({ viewport: { width, height: 720 }, reducedMotion: 'reduce' });
-  opened.setDefaultTimeout(90_000);
-  opened.on('pageerror', ({ message }) => pageErrors.push(message));
-  await opened.addInitScript(watchWorkers);
-  await opened.goto(url);
-  return opened;
+  const newPage = await browser.newPage({ viewport: { width, height: 720 }, reducedMotion: 'reduce' });
+  newPage.setDefaultTimeout(90_000);
+  newPage.on('pageerror', ({ message }) => pageErrors.push(message));
+  await newPage.addInitScript(watchWorkers);
+  await newPage.goto(url);
+  return newPage;
 }
 
 const page = await visit(site.url);
@@ -173,8 +173,8 @@ t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, asyn
   await page.getByLabel('Speed').selectOption('1');
   t.match(await page.locator('.exercise-hint').textContent(), 'get pods');
   await runCommand('kubectl -n exercise edit deployment web');
-  const manifest = page.getByLabel('Manifest');
-  await manifest.fill((await manifest.inputValue()).replaceAll('kubelab/ap:1', 'kubelab/app:1'));
+  const manifestEditor = page.getByLabel('Manifest');
+  await manifestEditor.fill((await manifestEditor.inputValue()).replaceAll('kubelab/ap:1', 'kubelab/app:1'));
   await press('Save and close');
   await runCommand('kubectl -n exercise rollout status deployment/web');
   t.match(await outputOf('exercise rollout status'), 'successfully rolled out');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { root } from '../src/cluster.js';
-import { findFreePorts, memberPki, startMember } from '../src/etcd.js';
+import { findFreePorts, createMemberPki, startMember } from '../src/etcd.js';
 
 skipFileIf(missingPrograms('etcdctl'));
 
@@ -24,12 +24,12 @@ for (const [folder, backend] of [
   t.test(`a member's data is complete after opening: --backend ${backend}`, async (t) => {
     const dataDirectory = join(scratch, folder);
     cpSync(join(released, folder), dataDirectory, { recursive: true });
-    const member = async () =>
+    const startFixtureMember = async () =>
       startMember({
         name: 'etcd-raft-0',
         dataDirectory,
         ports: await findFreePorts(),
-        pki: await memberPki(join(scratch, 'pki')),
+        pki: await createMemberPki(join(scratch, 'pki')),
         initialCluster: 'etcd-raft-0=127.0.0.1:26461',
         flags: ['--backend', backend],
       });
@@ -38,7 +38,7 @@ for (const [folder, backend] of [
       ['first', 28],
       ['second', 29],
     ] as const) {
-      const { etcdctl, stop } = await member();
+      const { etcdctl, stop } = await startFixtureMember();
       const { header, count }: { header: { revision: number }; count: number } = JSON.parse(
         await etcdctl('get', 'key/', '--prefix', '-w', 'json'),
       );

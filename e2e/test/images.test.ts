@@ -5,15 +5,15 @@ import { findNamespaceRuntimeProblems } from '@kubelab/kubelet';
 import { MockRegistry } from '@kubelab/registry/mock';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { minimal, testCluster } from '../src/cluster.js';
-import { layerOfPrograms } from '../src/machine-images.js';
+import { minimalConfig, testCluster } from '../src/cluster.js';
+import { buildProgramLayer } from '../src/machine-images.js';
 import { until } from '../src/run.js';
 
 /**
  * Tests image pulls in a cluster with real containers. A mock registry on loopback is configured as the
  * mirror for all registries.
  */
-const cluster = testCluster({ port: 20_443, nodes: 2, config: minimal });
+const cluster = testCluster({ port: 20_443, nodes: 2, config: minimalConfig });
 
 const deploymentYaml = (name: string, image: string) => `
 apiVersion: apps/v1
@@ -41,7 +41,7 @@ t.test('images from a registry', async (t) => {
     await cluster.remove();
     await registry.close();
   });
-  const layer = layerOfPrograms('/bin/sh', '/bin/sleep');
+  const layer = buildProgramLayer('/bin/sh', '/bin/sleep');
   const config = {
     Entrypoint: ['/bin/sh', '-c', 'echo "hello from $NAME"; exec sleep 3600'],
     Env: ['NAME=image'],
@@ -50,7 +50,7 @@ t.test('images from a registry', async (t) => {
   registry.addImage('team/private', 'latest', [layer], { config });
   const password = 'a-secret-word';
   const validAuthorization = `Basic ${Buffer.from(`me:${password}`).toString('base64')}`;
-  registry.instead = ({ url, headers }, response) => {
+  registry.intercept = ({ url, headers }, response) => {
     if (!url?.startsWith('/v2/team/') || headers.authorization === validAuthorization) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="team"' }).end();
     return true;
@@ -84,8 +84,8 @@ t.test('images from a registry', async (t) => {
     await waitForRunningPods('web', 2);
     t.equal(registry.countRequests(/GET .*blobs/), 2, 'one layer, one configuration');
     t.match(registry.requests[0], '?ns=docker.io');
-    const listed = await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json');
-    t.match(listed, `"imageID": "docker.io/library/web@${digest}"`);
+    const podsJson = await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json');
+    t.match(podsJson, `"imageID": "docker.io/library/web@${digest}"`);
     t.match(await cluster.kubelab('images'), new RegExp(`web +1\\.0 +${digest.slice(7, 19)} .*registry`));
   });
 

@@ -2,7 +2,7 @@
 
 import type { StateInterval } from '@kubelab/history/availability';
 import t from 'tap';
-import { judge } from '../src/incident-judge.js';
+import { compareWithClient } from '../src/incident-judge.js';
 
 /**
  * The times of the client's successful requests: one every 200 ms, except during an outage from second 5 to
@@ -16,7 +16,7 @@ const successesMs = Array.from({ length: 100 }, (_, index) => index * 200).filte
 function problemsOf(state: StateInterval['state'], toMs: number): readonly string[] {
   const client = { target: 'api', connections: 'new', periodMs: 200, timeoutMs: 2_000, successesMs } as const;
   const timeline = { target: 'api', intervals: [{ state, fromMs: 5_000, toMs, evidence: [] }] };
-  return judge(client, [timeline], { fromMs: 0, toMs: 20_000 }).problems;
+  return compareWithClient(client, [timeline], { fromMs: 0, toMs: 20_000 }).problems;
 }
 
 t.test('`judge` rejects timelines that hide an outage or misreport its duration', async (t) => {

@@ -14,7 +14,7 @@ const cluster = testCluster({ port: 24_043, nodes: 1 });
 const recording = join(cluster.dataDirectory, 'kill.ndjson');
 const saved = join(cluster.dataDirectory, 'incident.html');
 const waitOptions = { timeoutMs: 60_000 };
-let id = '';
+let incidentId = '';
 let newLeaderLine = '';
 
 t.teardown(() => cluster.remove());
@@ -34,24 +34,24 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
   const { name: victim } = await cluster.withRole('etcd-raft', 'leader');
   const { stderr } = await cluster.kubelabResult('kill', victim);
   t.match(stderr, /leads after [\d.]+ s\n.*none was lost.*\n.*is ready after [\d.]+ s.*\nincident \d+: /);
-  id = /incident (\d+):/.exec(stderr)?.[1] ?? '';
+  incidentId = /incident (\d+):/.exec(stderr)?.[1] ?? '';
   newLeaderLine = /etcd-raft-\d leads after .*/.exec(stderr)?.[0] ?? '';
   const report = await cluster.kubelab('chaos', 'report');
-  for (const part of [`kill ${victim} (`, newLeaderLine, `incident ${id}:`]) t.match(report, part);
+  for (const part of [`kill ${victim} (`, newLeaderLine, `incident ${incidentId}:`]) t.match(report, part);
   await until(
     '--follow has ended',
     async () => followCommand.output().stdout.includes('To see more'),
     waitOptions,
   );
   await recorder.interrupt();
-  t.match(readFileSync(recording, 'utf8'), `"note":"incident ${id}: supervisor kills ${victim}`);
+  t.match(readFileSync(recording, 'utf8'), `"note":"incident ${incidentId}: supervisor kills ${victim}`);
 });
 
 t.test('the incident is listed, printed and saved', async (t) => {
-  const { steps }: Incident = JSON.parse(await cluster.kubelab('incidents', id, '-o', 'json'));
+  const { steps }: Incident = JSON.parse(await cluster.kubelab('incidents', incidentId, '-o', 'json'));
   t.equal(steps.find(({ kind }) => kind === 'raft.elected')?.instance, newLeaderLine.split(' ')[0]);
-  t.match(await cluster.kubelab('incidents'), new RegExp(`^${id} .*etcd-raft`, 'm'));
-  const report = await cluster.kubelab('incidents', id, '--all');
+  t.match(await cluster.kubelab('incidents'), new RegExp(`^${incidentId} .*etcd-raft`, 'm'));
+  const report = await cluster.kubelab('incidents', incidentId, '--all');
   t.strictSame(
     steps.filter(({ text }) => !report.includes(text)),
     [],
@@ -59,7 +59,7 @@ t.test('the incident is listed, printed and saved', async (t) => {
   );
   t.match(report, /Impact .*API.*\.\nCause +The etcd leader, .* was killed\./);
   t.match(report, /^Caveats .*No Service traffic was observed\./ms);
-  await cluster.kubelab('incidents', id, '--all', '--save', saved);
+  await cluster.kubelab('incidents', incidentId, '--all', '--save', saved);
   t.match(readFileSync(saved, 'utf8'), `id="step-${steps.length}"`);
   t.match(await cluster.kubelabResult('incidents', '999'), { code: 1, stderr: /no incident 999/ });
 });
@@ -69,7 +69,7 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   t.teardown(() => dashboard.close());
   const { page } = dashboard;
   await dashboard.open('#/incidents');
-  await page.click(`a[href="#/incidents/${id}"]`);
+  await page.click(`a[href="#/incidents/${incidentId}"]`);
   await page.waitForSelector('.story-band >> text=Writes to the API');
   await page.click('#step-2 >> text=because of 1');
   await page.waitForSelector('#step-1.is-chosen');

@@ -43,14 +43,14 @@ t.before(async () => {
   );
   await apply(buildService('web'), slice('web', port), buildService('empty'));
   await apply(
-    ingress('web', {
+    buildIngress('web', {
       tls: [{ hosts: ['web.example.com'], secretName: 'web' }],
       rules: [
         { host: 'web.example.com', http: { paths: [pathRule('/', 'web'), pathRule('/empty', 'empty')] } },
         { host: '*.wild.example.com', http: { paths: [pathRule('/', 'web')] } },
       ],
     }),
-    ingress('other', {
+    buildIngress('other', {
       ingressClassName: 'nginx',
       rules: [{ host: 'other.example.com', http: { paths: [pathRule('/', 'web')] } }],
     }),
@@ -67,7 +67,7 @@ async function findPorts(): Promise<Ports | false> {
   return { http: portOf('http'), https: portOf('https') };
 }
 
-const meta = (name: string) => ({ name, namespace: 'default' });
+const metadataFor = (name: string) => ({ name, namespace: 'default' });
 const pathRule = (text: string, name: string) => ({
   path: text,
   pathType: 'Prefix',
@@ -76,21 +76,21 @@ const pathRule = (text: string, name: string) => ({
 const buildService = (name: string, spec: object = {}) => ({
   apiVersion: 'v1',
   kind: 'Service',
-  metadata: meta(name),
+  metadata: metadataFor(name),
   spec: { ports: [{ port: 80 }], ...spec },
 });
 const slice = (name: string, port: number) => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   addressType: 'IPv4',
-  metadata: { ...meta(name), labels: { 'kubernetes.io/service-name': name } },
+  metadata: { ...metadataFor(name), labels: { 'kubernetes.io/service-name': name } },
   endpoints: [{ addresses: ['127.0.0.1'] }],
   ports: [{ name: '', port }],
 });
-const ingress = (name: string, spec: object) => ({
+const buildIngress = (name: string, spec: object) => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
-  metadata: meta(name),
+  metadata: metadataFor(name),
   spec,
 });
 
@@ -218,7 +218,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   const policy = (rules: readonly object[]) => ({
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
-    metadata: meta('web'),
+    metadata: metadataFor('web'),
     spec: { podSelector: { matchLabels: { app: 'web' } }, policyTypes: ['Ingress'], ingress: rules },
   });
   // This pod is never scheduled. Its IP is set to the test server's address, so that policies apply to that
@@ -226,7 +226,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   await apply({
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { ...meta('web'), labels: { app: 'web' } },
+    metadata: { ...metadataFor('web'), labels: { app: 'web' } },
     spec: { schedulerName: 'nobody', containers: [{ name: 'web', image: 'web' }] },
   });
   const status = JSON.stringify({ status: { phase: 'Running', podIP: '127.0.0.1' } });
@@ -251,15 +251,15 @@ t.test(
   "an Ingress gets the load balancer's address, and deleting the last Ingress removes the load balancer",
   async (t) => {
     const kubectl = cluster.kubectl();
-    const ip = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';
+    const ipOutputFlag = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';
     const address = await until(
       'the Ingress has an address',
-      async () => (await kubectl('get', 'ingress', 'web', ip)) || false,
+      async () => (await kubectl('get', 'ingress', 'web', ipOutputFlag)) || false,
       {
         timeoutMs: 20_000,
       },
     );
-    t.equal(address, await kubectl('get', 'service', 'kubelab-ingress', '-n=kube-system', ip));
+    t.equal(address, await kubectl('get', 'service', 'kubelab-ingress', '-n=kube-system', ipOutputFlag));
     await kubectl('delete', 'ingress', 'web');
     const isServiceDeleted = async () =>
       (await kubectl.result(['get', 'service', 'kubelab-ingress', '-n=kube-system'])).code !== 0;

@@ -3,15 +3,15 @@ import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { curl, podsBehind } from '../src/http.js';
 import {
-  incidentsOf,
-  mainChainOf,
-  nodeChain,
-  nodeLossRecords,
+  listIncidents,
+  mainStepKindsOf,
+  nodeFailureSteps,
+  readNodeLossRecords,
   waitForIncident,
 } from '../src/recorded-history.js';
 import { sleep, until } from '../src/run.js';
 import { reserveEchoPort } from '../src/turns.js';
-import { kill, underLoad } from '../src/under-load.js';
+import { killComponent, underLoad } from '../src/under-load.js';
 
 /**
  * Kills the process of each component in turn, and then a whole node, and checks that the cluster recovers.
@@ -48,8 +48,8 @@ const victims: readonly { title: string; findName: () => Promise<string> }[] = [
 for (const [index, { title, findName }] of victims.entries()) {
   t.test(`kill -9 of ${title}: writes and requests continue; no acknowledged write is lost`, async (t) => {
     const name = await findName();
-    const outcome = await underLoad(cluster, `victim-${index}`, () => kill(cluster, name));
-    t.strictSame(outcome.lost, []);
+    const outcome = await underLoad(cluster, `victim-${index}`, () => killComponent(cluster, name));
+    t.strictSame(outcome.lostWrites, []);
     t.comment(
       `${name}: writes back after ${Math.round(outcome.writeOutageMs)} ms, requests after ${Math.round(outcome.requestOutageMs)} ms`,
     );
@@ -60,8 +60,8 @@ for (const [index, { title, findName }] of victims.entries()) {
 t.test('standbys replace a killed scheduler and controller-manager, and complete a scale-up', async (t) => {
   const kubectl = cluster.kubectl();
   await Promise.all([
-    kill(cluster, (await cluster.withRole('scheduler', 'active')).name),
-    kill(cluster, (await cluster.withRole('controller-manager', 'active')).name),
+    killComponent(cluster, (await cluster.withRole('scheduler', 'active')).name),
+    killComponent(cluster, (await cluster.withRole('controller-manager', 'active')).name),
   ]);
   await kubectl('scale', 'deployment/echo', '--replicas=5');
   t.equal((await untilPods(kubectl, 5)).length, 5);
@@ -74,10 +74,10 @@ t.test('a new watch works after each apiserver has been killed', async (t) => {
   const kubectl = cluster.kubectl();
   const watch = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
   await sleep(1_000);
-  await kill(cluster, 'apiserver-0');
+  await killComponent(cluster, 'apiserver-0');
   await cluster.untilReady();
   await kubectl('create', 'configmap', 'after-the-kill');
-  await kill(cluster, 'apiserver-1');
+  await killComponent(cluster, 'apiserver-1');
   await cluster.untilReady();
   // kubectl ends a watch when its connection breaks, unlike clients with informers. The test therefore starts
   // a second watch.
@@ -99,7 +99,7 @@ t.test('pods keep running when their kubelet is killed, and the restarted kubele
   const kubectl = cluster.kubectl();
   const podsBefore = await untilPods(kubectl, 3);
   const node = podsBefore[0]?.node ?? 'node-1';
-  await kill(cluster, node);
+  await killComponent(cluster, node);
   t.ok((await podsBehind(echoUrl, 9)).size === 3, 'all pods respond while their kubelet is gone');
   await cluster.untilReady();
   await sleep(2_000);
@@ -131,10 +131,10 @@ t.test('a container restarts after its process is killed', async (t) => {
     { timeoutMs: waitTimeoutMs },
   );
   t.equal((await untilPods(kubectl, 3)).length, 3);
-  t.match((await incidentsOf(cluster)).at(-1), { title: `pod default/${pod?.name} crashed` });
+  t.match((await listIncidents(cluster)).at(-1), { title: `pod default/${pod?.name} crashed` });
 });
 
-let lostNodeIncident = 0;
+let nodeIncidentId = 0;
 
 t.test('pods of a node that goes down move to the other node', async (t) => {
   const kubectl = cluster.kubectl();
@@ -150,8 +150,8 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
     timeoutMs: waitTimeoutMs,
   });
   const incident = await waitForIncident(cluster, node);
-  lostNodeIncident = incident.id;
-  t.strictSame(mainChainOf(incident), nodeChain, 'the incident has each step');
+  nodeIncidentId = incident.id;
+  t.strictSame(mainStepKindsOf(incident), nodeFailureSteps, 'the incident has each step');
   const history = await cluster.kubelab('trace', 'deployment/echo');
   t.notMatch(history, /not traced/, 'each revision of the Deployment has a reason');
   await cluster.kubelab('start', node, '--whole-node');
@@ -165,17 +165,17 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
 t.test('an external kill -9 becomes an incident, and all incidents survive a cluster restart', async (t) => {
   const { name, pid } = await cluster.withRole('etcd-raft', 'leader');
   process.kill(Number(pid), 'SIGKILL');
-  const isListed = async () =>
-    (await incidentsOf(cluster)).at(-1)?.title === `${name} (the leader) went down`;
-  await until('the kill is an incident', isListed, { timeoutMs: waitTimeoutMs });
+  const hasKillIncident = async () =>
+    (await listIncidents(cluster)).at(-1)?.title === `${name} (the leader) went down`;
+  await until('the kill is an incident', hasKillIncident, { timeoutMs: waitTimeoutMs });
   t.match(
-    mainChainOf(await waitForIncident(cluster, name)).join(' '),
+    mainStepKindsOf(await waitForIncident(cluster, name)).join(' '),
     /^component.ended raft.leaderLost .* raft.committed$/,
   );
   await cluster.untilReady();
   const readHistory = async () => ({
-    titles: (await incidentsOf(cluster)).map(({ title }) => title),
-    loss: await nodeLossRecords(cluster, lostNodeIncident),
+    titles: (await listIncidents(cluster)).map(({ title }) => title),
+    loss: await readNodeLossRecords(cluster, nodeIncidentId),
   });
   const historyBefore = await readHistory();
   t.match(historyBefore.loss, { lines: [{ text: String }], nodes: [{ name: 'node-1' }] });

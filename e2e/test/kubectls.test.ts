@@ -58,12 +58,12 @@ t.test('kubectl manages the example from start to end', async (t) => {
 /** kubectl that authenticates with this token. */
 function withToken(token: string): Kubectl {
   const kubeconfig = join(cluster.directory, 'token.kubeconfig');
-  const insecure = 'insecure-skip-tls-verify: true';
+  const skipTlsVerify = 'insecure-skip-tls-verify: true';
   writeFileSync(
     kubeconfig,
     `apiVersion: v1
 kind: Config
-clusters: [{ name: c, cluster: { server: "https://127.0.0.1:${cluster.port}", ${insecure} } }]
+clusters: [{ name: c, cluster: { server: "https://127.0.0.1:${cluster.port}", ${skipTlsVerify} } }]
 users: [{ name: u, user: { token: "${token}" } }]
 contexts: [{ name: x, context: { cluster: c, user: u } }]
 current-context: x
@@ -77,22 +77,22 @@ current-context: x
 }
 
 t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
-  const newest = cluster.kubectl();
-  await newest('create', 'serviceaccount', 'robot');
-  const robot = withToken((await newest('create', 'token', 'robot')).trim());
-  const me = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
-  t.equal(me, 'system:serviceaccount:default:robot');
+  const adminKubectl = cluster.kubectl();
+  await adminKubectl('create', 'serviceaccount', 'robot');
+  const robot = withToken((await adminKubectl('create', 'token', 'robot')).trim());
+  const username = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
+  t.equal(username, 'system:serviceaccount:default:robot');
   const forbiddenResult = await robot.result(['get', 'configmaps']);
   t.match(
     forbiddenResult.stderr,
     'configmaps is forbidden: User "system:serviceaccount:default:robot" cannot list resource "configmaps" in API group "" ' +
       'in the namespace "default"',
   );
-  const short = await newest.result(['create', 'token', 'robot', '--duration', '5m']);
+  const short = await adminKubectl.result(['create', 'token', 'robot', '--duration', '5m']);
   t.match(short.stderr, /may not specify a duration less than 10 minutes/);
-  await newest('create', 'serviceaccount', 'passing');
-  const passing = withToken((await newest('create', 'token', 'passing')).trim());
-  await newest('delete', 'serviceaccount', 'passing');
+  await adminKubectl('create', 'serviceaccount', 'passing');
+  const passing = withToken((await adminKubectl('create', 'token', 'passing')).trim());
+  await adminKubectl('delete', 'serviceaccount', 'passing');
   const unauthorizedResult = await passing.result(['get', 'pods']);
   t.match(unauthorizedResult.stderr, /You must be logged in to the server/);
 });

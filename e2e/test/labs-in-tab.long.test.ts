@@ -14,7 +14,7 @@ const runCommand: RunLine = (line) => shell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const { labs } = await callComponent<{ labs: LabSummary[] }>(simulation, 'chaos-0', 'lab.list');
 const options = { timeout: 300_000 };
-const isEndless = (line: string) => / (-w|--follow|logs -f)\b/.test(line);
+const runsUntilCancelled = (line: string) => / (-w|--follow|logs -f)\b/.test(line);
 
 /** Starts a command, and collects its output. */
 async function startCommand(line: string) {
@@ -28,7 +28,7 @@ async function startCommand(line: string) {
   return command;
 }
 
-for (const { name, look, show } of labs)
+for (const { name, look: inspectionCommands, show } of labs)
   t.test(`the lab ${name} passes, and its commands work`, options, async (t) => {
     t.ok(show, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
@@ -36,8 +36,8 @@ for (const { name, look, show } of labs)
       advanceUntil(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
     await waitForPrompt();
     const watches = [];
-    for (const line of look)
-      if (isEndless(line)) watches.push({ line, watch: await startCommand(splitComment(line).line) });
+    for (const line of inspectionCommands)
+      if (runsUntilCancelled(line)) watches.push({ line, watch: await startCommand(splitComment(line).line) });
       else await expectDocumentedResult(t, runCommand, line);
     const readUntilPrompt = async () => {
       await waitForPrompt();
@@ -61,11 +61,11 @@ t.test("the labs' faults are recorded as resolved incidents", async (t) => {
   const output = await mustSucceed('kubelab incidents');
   t.match(output, /resolved .* disk of leader: full$/m);
   t.notMatch(output, /ongoing/);
-  const incidentOf = (title: string) =>
+  const readIncident = (title: string) =>
     mustSucceed(`kubelab incidents ${new RegExp(`^(\\d+) .* resolved .* ${title}$`, 'm').exec(output)?.[1]}`);
-  t.match(await incidentOf('kill leader'), /etcd-raft-\d/);
+  t.match(await readIncident('kill leader'), /etcd-raft-\d/);
   t.match(
-    await incidentOf('etcd rejects all writes'),
+    await readIncident('etcd rejects all writes'),
     /A scenario's check failed for.*rewrites.*clears the alarm/s,
   );
 });

@@ -39,9 +39,9 @@ t.test('the labs are listed with their purpose', async (t) => {
     labs.map(({ name }) => name),
     [...processOnlyLabs, ...simulatedLabs, ...outageLabs, 'moving-disk'].sort(),
   );
-  for (const { name, title, goal, look, steps } of labs) {
+  for (const { name, title, goal, look: inspectionCommands, steps } of labs) {
     t.ok(title && goal && steps.length > 5, name);
-    t.ok(look.length > 1 && look.every((line) => /^kube(lab|ctl) /.test(line)), 'inspection commands');
+    t.ok(inspectionCommands.length > 1 && inspectionCommands.every((line) => /^kube(lab|ctl) /.test(line)), 'inspection commands');
   }
 });
 

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { minimal, testCluster } from '../src/cluster.js';
+import { minimalConfig, testCluster } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 
@@ -11,8 +11,8 @@ import { until } from '../src/run.js';
  * is killed.
  */
 const port = 16_643;
-const firstCluster = testCluster({ port, nodes: 1, config: minimal });
-const secondCluster = testCluster({ port, nodes: 1, config: minimal });
+const firstCluster = testCluster({ port, nodes: 1, config: minimalConfig });
+const secondCluster = testCluster({ port, nodes: 1, config: minimalConfig });
 t.teardown(async () => {
   await firstCluster.remove();
   await secondCluster.remove();

@@ -14,7 +14,7 @@ const cluster = testCluster({ port: 7_243, nodes: 1 });
 const waitOptions = { timeoutMs: 90_000, everyMs: 300 };
 const prometheusAddress = '127.0.0.1:7240';
 /** More lines than fit into one response of history-0, the component that stores logs. */
-const manyLines = 10_500;
+const lineCount = 10_500;
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-logs-'));
 const configPath = join(folder, 'prometheus.yml');
@@ -41,7 +41,7 @@ t.test('the cluster starts, with two pods that write logs', async () => {
     `--storage.tsdb.path=${join(folder, 'series')}`,
     `--web.listen-address=${prometheusAddress}`,
   ]);
-  await runPod('many', `seq ${manyLines}; echo '<b>last</b> [x] trace_id=${traceId}'`);
+  await runPod('many', `seq ${lineCount}; echo '<b>last</b> [x] trace_id=${traceId}'`);
   await runPod('counter', 'n=0; while :; do n=$((n+1)); echo $n; sleep 0.2; done');
 });
 
@@ -53,10 +53,10 @@ t.test('kubelab logs prints all lines of a deleted pod in order', async (t) => {
   );
   await cluster.kubectl()('delete', 'pod', 'many');
   const lines = linesOf(await cluster.kubelab('logs', 'pod/many', '-o', 'raw'));
-  t.equal(lines.length, manyLines + 1);
+  t.equal(lines.length, lineCount + 1);
   t.equal(
     lines.findIndex((line, index) => line !== String(index + 1)),
-    manyLines,
+    lineCount,
   );
   t.match(await cluster.kubelab('logs', '--trace=0af76519'), /^[\d:.]{12} default\/many many <b>last.*\n$/);
   t.match(await cluster.kubelab('logs', 'scheduler', '--tail=1'), /^[\d:.]{12} [DIWE] scheduler-\d /);
@@ -87,7 +87,7 @@ t.test('the dashboard shows, searches and follows lines, and selects a period', 
   await page.getByText('<b>last</b> [x]').waitFor();
   t.ok((await rows.count()) < 200, 'only the visible rows are drawn');
   await page.getByRole('button', { name: 'Older lines' }).click();
-  await page.getByText(String(manyLines - 1_000), { exact: true }).waitFor();
+  await page.getByText(String(lineCount - 1_000), { exact: true }).waitFor();
   await page.getByLabel('Search').fill('[X]');
   await page.keyboard.press('Enter');
   await page.locator('mark', { hasText: '[x]' }).waitFor();

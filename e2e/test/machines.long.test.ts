@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nodeNames, unmetRequirements } from '@kubelab/kubelet';
+import { nodeResourceNames, unmetRequirements } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { root } from '../src/cluster.js';
@@ -47,16 +47,16 @@ async function createMachine(t: Test, ...prefix: readonly string[]) {
   await runInside('ip', 'link', 'set', 'lo', 'up');
   await runInside('sysctl', '-w', 'net.ipv4.ip_forward=0');
   const stored = (): unknown => JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'));
-  return { directory, dataDirectory, inside: runInside, kubelab, stored };
+  return { directory, dataDirectory, runInside: runInside, kubelab, stored };
 }
 type Machine = Awaited<ReturnType<typeof createMachine>>;
 
 /** Runs the README's example, and calls it through its NodePort. */
-async function runExample({ kubelab, inside }: Machine): Promise<string> {
+async function runExample({ kubelab, runInside }: Machine): Promise<string> {
   await kubelab('kubectl', 'apply', '-f', join(root, 'examples/echo.yaml'));
   return until(
     'a pod answers',
-    () => inside('curl', '-fsS', '--noproxy', '*', '-m', '5', 'http://127.0.0.1:30080/'),
+    () => runInside('curl', '-fsS', '--noproxy', '*', '-m', '5', 'http://127.0.0.1:30080/'),
     { timeoutMs },
   );
 }
@@ -69,13 +69,13 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
 }
 
 privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
-  const lab = await createMachine(t);
-  const { dataDirectory, inside: runInside, kubelab, stored: readClusterConfig } = lab;
+  const machine = await createMachine(t);
+  const { dataDirectory, runInside: runInside, kubelab, stored: readClusterConfig } = machine;
   const firstStart = await kubelab('up', ...upFlags);
   t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
   t.match(readClusterConfig(), { runtime: 'namespace', placement: 'namespaces' });
-  t.match(await runExample(lab), 'echo-');
+  t.match(await runExample(machine), 'echo-');
   t.equal(await runInside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
   t.notMatch(await runInside('ip', '-o', 'link'), 'kl-');
   t.strictSame(
@@ -91,20 +91,20 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   t.match(readClusterConfig(), { placement: 'namespaces' });
   t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
   process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
-  const cgroupName = nodeNames(dataDirectory).cgroup;
-  const isGone = async () =>
+  const cgroupName = nodeResourceNames(dataDirectory).cgroup;
+  const downRemovesCgroup = async () =>
     (await kubelab('down')).code === 0 &&
     ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
-  t.ok(await until('down removes the control group of the killed cluster', isGone, { timeoutMs }));
+  t.ok(await until('down removes the control group of the killed cluster', downRemovesCgroup, { timeoutMs }));
 });
 
 privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
-  const lab = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
-  const { dataDirectory, kubelab, stored } = lab;
+  const machine = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
+  const { dataDirectory, kubelab, stored } = machine;
   t.match((await kubelab('up', ...upFlags)).stderr, /^note: not available here: host access to pod IPs/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses [\s\S]*SYS_ADMIN/m);
   t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
-  t.match(await runExample(lab), 'echo-');
+  t.match(await runExample(machine), 'echo-');
   await until('status says ready', async () => (await kubelab('status')).code === 0, { timeoutMs });
   for (const command of ['images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
     t.match(await kubelab(...command.split(' ')), { code: 0 }, command);
@@ -112,11 +112,11 @@ privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", asy
 });
 
 privilegedTest('a runtime that fails is skipped, and doctor prints the reason', async (t) => {
-  const { directory, inside, kubelab, stored } = await createMachine(t);
+  const { directory, runInside, kubelab, stored } = await createMachine(t);
   const bin = join(directory, 'bin');
   mkdirSync(bin);
   writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
-  await inside('mount', '--bind', bin, '/usr/local/sbin');
+  await runInside('mount', '--bind', bin, '/usr/local/sbin');
   const crunStart = await kubelab('up', ...upFlags, '--oci-runtime', 'crun');
   t.match(crunStart.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
   t.equal(crunStart.code, 1);
@@ -127,8 +127,8 @@ privilegedTest('a runtime that fails is skipped, and doctor prints the reason', 
 });
 
 privilegedTest('doctor works without mounted cgroups, and leaves no file', async (t) => {
-  const { directory, inside, kubelab } = await createMachine(t);
-  await inside('umount', '--lazy', '/sys/fs/cgroup');
+  const { directory, runInside, kubelab } = await createMachine(t);
+  await runInside('umount', '--lazy', '/sys/fs/cgroup');
   const { code, stdout, stderr } = await kubelab('doctor');
   t.equal(code, 0, stderr);
   t.match(stdout, /^ok +containers +run with /);

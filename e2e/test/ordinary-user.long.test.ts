@@ -120,7 +120,7 @@ require('http').createServer((_, answer) => answer.end('user ' + process.getuid(
   try { process.initgroups(33, 33); process.setgid(33); process.setuid(33) } catch (error) { console.log(error.code) }
   console.log('started') })`;
 /** Needs twice its memory limit, and would run forever. */
-const memoryHog = "const text = Buffer.alloc(200e6, 'x'); setInterval(() => text.fill('y'), 1000)";
+const memoryHogScript = "const text = Buffer.alloc(200e6, 'x'); setInterval(() => text.fill('y'), 1000)";
 const manifest = JSON.stringify({
   apiVersion: 'v1',
   kind: 'List',
@@ -141,7 +141,7 @@ const manifest = JSON.stringify({
           {
             name: 'hungry',
             image: 'kubelab/node',
-            args: ['-e', memoryHog],
+            args: ['-e', memoryHogScript],
             resources: { limits: { memory: '96Mi' } },
           },
         ],
@@ -215,8 +215,8 @@ t.test('an ordinary user can run real containers', async (t) => {
     t.equal(echoedText, 'hello', `UDP at ${host}:${port}`);
   }
   const reason = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
-  const isFinished = async () => (await kubectl('get', 'pod/hungry', '-o', reason)) || undefined;
-  t.equal(await until('its memory limit ends a pod', isFinished, { timeoutMs }), 'OOMKilled');
+  const getTerminationReason = async () => (await kubectl('get', 'pod/hungry', '-o', reason)) || undefined;
+  t.equal(await until('its memory limit ends a pod', getTerminationReason, { timeoutMs }), 'OOMKilled');
   t.match(await kubectl('logs', 'web'), 'started');
   const ipv6 = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIPs[1]}');
   t.match(ipv6, /^fd6b:/);
@@ -239,14 +239,14 @@ t.test('an ordinary user can run real containers', async (t) => {
 
   process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   await until('nothing is left after kill -9', async () => processes().length === 0, { timeoutMs });
-  const limits = () =>
+  const getLimitsCondition = () =>
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
   const hasCgroup = isRoot && (await delegateCgroup());
   const restartResult = await up();
   t.equal(restartResult.code, 0, 'the cluster starts again with its data');
   if (hasCgroup) {
     t.notMatch(restartResult.stderr, 'CPU limits');
-    t.equal(await limits(), 'True', 'limits use the cgroup of the user');
+    t.equal(await getLimitsCondition(), 'True', 'limits use the cgroup of the user');
   } else t.pass(t.name, { skip: 'needs root, to give the user a control group' });
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
   t.equal((await kubelab('down', '--wipe')).code, 0);

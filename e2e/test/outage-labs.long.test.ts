@@ -19,13 +19,13 @@ for (const name of outageLabs)
   t.test(`outage ${name}`, { timeout: 300_000 }, async (t) => {
     const shell = await openShell(cluster);
     const kubelabCommand = [process.execPath, join(root, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
-    const lab = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...kubelabCommand, 'scenario', 'run', name, '--step']);
+    const labProcess = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...kubelabCommand, 'scenario', 'run', name, '--step']);
     t.teardown(() => {
-      lab.kill();
+      labProcess.kill();
       return shell.close();
     });
-    const exited = once(lab, 'exit');
-    const outputChunks = lab.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
+    const exited = once(labProcess, 'exit');
+    const outputChunks = labProcess.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
     const readUntilPrompt = async () => {
       let output = '';
       while (!prompt.test(output)) {
@@ -35,5 +35,5 @@ for (const name of outageLabs)
       }
       return { output, code: undefined };
     };
-    await stepThroughLab(t, { read: readUntilPrompt, pressEnter: () => lab.stdin.write('\n') }, shell.type);
+    await stepThroughLab(t, { read: readUntilPrompt, pressEnter: () => labProcess.stdin.write('\n') }, shell.type);
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { SpanRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { root, testCluster } from '../src/cluster.js';
-import { kubernetesProgram } from '../src/kubernetes.js';
+import { findKubernetesBinary } from '../src/kubernetes.js';
 import { mustRun, until } from '../src/run.js';
 
 /**
@@ -13,9 +13,9 @@ import { mustRun, until } from '../src/run.js';
 const cluster = testCluster({ port: 11_443, nodes: 2 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000 };
-const kinds = ['scheduler', 'controller-manager'];
-const builtInInstances = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
-const upstream = kinds.map((kind) => `${kind}-2`);
+const componentKinds = ['scheduler', 'controller-manager'];
+const builtInInstances = componentKinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
+const upstream = componentKinds.map((kind) => `${kind}-2`);
 const examplePath = (name: string) => join(root, 'examples/own', name);
 
 t.setTimeout(600_000);
@@ -27,7 +27,7 @@ const untilRole = (name: string, role: string) =>
   until(`${name} is ${role}`, async () => (await cluster.component(name)).role === role, waitOptions);
 const pidOf = (name: string) =>
   until(`${name} runs`, async () => (await cluster.component(name)).pid ?? false, waitOptions);
-const keptPodUids = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
+const survivingPodUids = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
 const untilActive = (kind: string, namePattern: RegExp) =>
   until(
     `${namePattern} is active`,
@@ -42,7 +42,7 @@ const stateOf = (pid: string) =>
   existsSync(`/proc/${pid}`) ? /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] : 'Z';
 
 /** A workload whose pods must survive the switch between controller-managers. */
-const keptWorkload = (kind: string) => `apiVersion: apps/v1
+const survivingWorkload = (kind: string) => `apiVersion: apps/v1
 kind: ${kind}
 metadata: { name: ${kind.toLowerCase()} }
 spec:
@@ -73,21 +73,21 @@ spec:
 
 t.test("upstream components join as standbys, and take over when kubelab's components stop", async (t) => {
   const programs = [
-    await kubernetesProgram('kube-scheduler'),
-    await kubernetesProgram('kube-controller-manager'),
+    await findKubernetesBinary('kube-scheduler'),
+    await findKubernetesBinary('kube-controller-manager'),
   ];
   await cluster.up();
   await kubectl.result(
     ['apply', '-f', '-'],
-    ['Deployment', 'StatefulSet', 'DaemonSet'].map(keptWorkload).join('---\n'),
+    ['Deployment', 'StatefulSet', 'DaemonSet'].map(survivingWorkload).join('---\n'),
   );
-  await Promise.all(kinds.map((kind, index) => cluster.kubelab('add', kind, '--program', programs[index] ?? '')));
-  for (const kind of kinds) await untilRole(`${kind}-2`, 'standby');
-  await until('four pods exist', async () => (await keptPodUids()).split(' ').length === 4, waitOptions);
-  podsBefore = await keptPodUids();
+  await Promise.all(componentKinds.map((kind, index) => cluster.kubelab('add', kind, '--program', programs[index] ?? '')));
+  for (const kind of componentKinds) await untilRole(`${kind}-2`, 'standby');
+  await until('four pods exist', async () => (await survivingPodUids()).split(' ').length === 4, waitOptions);
+  podsBefore = await survivingPodUids();
   // Pause kubelab's instances first, so that their Leases are not released and still carry their addresses.
   await runOnEach(builtInInstances, 'pause');
-  await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
+  await Promise.all(componentKinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
     await until('`which` answers', () => cluster.kubelab('which', 'active', 'scheduler'), waitOptions),
     'scheduler-2\n',
@@ -101,7 +101,7 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
     'add',
     'scheduler',
     '--program',
-    await kubernetesProgram('kube-scheduler'),
+    await findKubernetesBinary('kube-scheduler'),
     '--',
     '--no-such-flag',
   );
@@ -111,14 +111,14 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
     stderr: /removed again: .*kube-scheduler ended with exit code 1.*no-such-flag/s,
   });
   await cluster.kubelab('add', 'scheduler', '--program', examplePath('scheduler.mjs'));
-  for (const kind of kinds) await untilRole(`${kind}-3`, 'serving');
+  for (const kind of componentKinds) await untilRole(`${kind}-3`, 'serving');
   await kubectl('apply', '-f', examplePath('pods.yaml'));
   await waitForRollout('own');
   // The four earlier pods are spread 2:2 or 1:3. Either way, the two new pods balance the nodes.
   const nodes = (await kubectl.json('get', 'pods')).items().map((pod) => pod.at('spec.nodeName'));
   t.strictSame(nodes.sort(), ['node-1', 'node-1', 'node-1', 'node-2', 'node-2', 'node-2']);
-  const logs = () => cluster.kubelab('logs', 'scheduler-3');
-  await until('the decision is logged', async () => / goes to node-\d/.test(await logs()), waitOptions);
+  const readSchedulerLog = () => cluster.kubelab('logs', 'scheduler-3');
+  await until('the decision is logged', async () => / goes to node-\d/.test(await readSchedulerLog()), waitOptions);
   await kubectl('create', 'configmap', 'counted', '--from-literal=a=1', '--from-literal=b=2');
   await kubectl('label', 'configmap', 'counted', 'count-keys=');
   const getKeyCount = async () =>
@@ -127,10 +127,10 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
 });
 
 t.test('the replacement components roll out a Deployment with a local volume, in one trace', async (t) => {
-  const manifest = join(cluster.dataDirectory, 'web.yaml');
-  writeFileSync(manifest, workload('web'));
+  const manifestPath = join(cluster.dataDirectory, 'web.yaml');
+  writeFileSync(manifestPath, workload('web'));
   const spans: SpanRecord[] = JSON.parse(
-    await cluster.kubelab('trace', 'apply', '-f', manifest, '-o', 'json'),
+    await cluster.kubelab('trace', 'apply', '-f', manifestPath, '-o', 'json'),
   );
   await waitForRollout('web');
   /** Returns the component and the user that sent the request with this span name. */
@@ -150,10 +150,10 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   );
   await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
   await waitForRollout('web');
-  await kubectl('delete', '-f', manifest, '--wait=false');
+  await kubectl('delete', '-f', manifestPath, '--wait=false');
   const volumes = async () => (await kubectl.json('get', 'persistentvolumes')).items().length;
   await until('the volume is deleted', async () => (await volumes()) === 0, waitOptions);
-  t.equal(await keptPodUids(), podsBefore, 'the takeover has replaced no pod');
+  t.equal(await survivingPodUids(), podsBefore, 'the takeover has replaced no pod');
 });
 
 t.test('`pause` stops a custom program, which exits when its wrapper process is killed', async (t) => {
@@ -168,10 +168,10 @@ t.test('kubelab components take over again', async (t) => {
   await runOnEach(upstream, 'kill', '--no-wait');
   // Otherwise Kubernetes' programs would compete for the Leases after their restart.
   await runOnEach(upstream, 'stop');
-  await Promise.all(kinds.map((kind) => untilActive(kind, /-[01]$/)));
+  await Promise.all(componentKinds.map((kind) => untilActive(kind, /-[01]$/)));
   await kubectl('create', 'deployment', 'again', '--image=kubelab/echo');
   await waitForRollout('again');
   const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=again')).items();
   t.match(await cluster.kubelab('why', String(pod?.at('metadata.name'))), /node-\d/);
-  t.equal(await keptPodUids(), podsBefore);
+  t.equal(await survivingPodUids(), podsBefore);
 });

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { writeConfigFlags, root, unreplicated } from '../src/cluster.js';
-import { npm } from '../src/npm.js';
+import { runNpm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
 import { mustRun } from '../src/run.js';
 import { untilSubnetIsFree } from '../src/turns.js';
@@ -34,7 +34,7 @@ async function installInNewProject(t: Test, name: string, source: string): Promi
   const project = join(folder, name);
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
-  await npm(project, 'install', '--no-audit', '--no-fund', '--allow-git=root', source);
+  await runNpm(project, 'install', '--no-audit', '--no-fund', '--allow-git=root', source);
   const packages = readdirSync(join(project, 'node_modules')).filter((entry) => !entry.startsWith('.'));
   t.strictSame(packages, ['kubelab'], 'the package has no dependencies');
   return project;

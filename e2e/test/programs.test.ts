@@ -76,19 +76,19 @@ t.test(
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));
     cpSync(join(root, 'dist/load-program.cjs'), join(folder, 'load-program.cjs'));
     writeFileSync(join(folder, 'part.cjs'), "console.log(require('node:v8').cachedDataVersionTag());");
-    const main =
+    const mainScript =
       "require('./load-program.cjs').limitInlining(); setTimeout(() => require('./part.cjs'), +process.argv[2]);";
-    writeFileSync(join(folder, 'main.js'), main);
+    writeFileSync(join(folder, 'main.js'), mainScript);
     const runNode = (...args: readonly string[]) => ({
       tag: spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }).stdout,
       cacheFile: statSync(join(folder, 'part.cjs.cache')).ino,
     });
-    const limited = () => runNode('--heap-growing-percent=50', 'main.js', '2500');
-    const firstRun = limited();
+    const startWithHeapFlag = () => runNode('--heap-growing-percent=50', 'main.js', '2500');
+    const firstRun = startWithHeapFlag();
     const withoutFlags = runNode('main.js', '0');
     t.not(firstRun.tag, withoutFlags.tag, 'the flag is in effect after the start');
     t.equal(withoutFlags.cacheFile, firstRun.cacheFile, 'the cache file is reused, not replaced');
-    t.equal(limited().cacheFile, firstRun.cacheFile);
+    t.equal(startWithHeapFlag().cacheFile, firstRun.cacheFile);
   },
 );
 

@@ -55,24 +55,24 @@ function flattenRbac(object: KubeObject): string[] {
 }
 
 t.test('the default roles and bindings are those of Kubernetes, except kubelab:*', async (t) => {
-  const ours = {
+  const kubelabDefaults = {
     ClusterRole: defaults.bootstrapRoles({}),
     ClusterRoleBinding: defaults.bootstrapBindings({}),
     Role: defaults.bootstrapNamespaceRoles,
     RoleBinding: defaults.bootstrapNamespaceBindings,
   };
-  for (const [name, objects] of Object.entries<readonly KubeObject[]>(ours)) {
+  for (const [name, objects] of Object.entries<readonly KubeObject[]>(kubelabDefaults)) {
     const kind = findKind({ group: 'rbac.authorization.k8s.io', version: 'v1', kind: name });
     if (kind === undefined) throw new Error(`no kind ${name}`);
     const upstreamFacts = new Set((await controlPlane.client.for(kind).list()).items.flatMap(flattenRbac));
-    const kubelabFacts = new Set(
+    const kubelabLines = new Set(
       objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(flattenRbac),
     );
     const missingFrom = (presentLines: Set<string>, expectedLines: Set<string>) =>
       [...expectedLines].filter((line) => !presentLines.has(line));
     t.ok(upstreamFacts.size > 0);
     t.strictSame(
-      { missing: missingFrom(kubelabFacts, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabFacts) },
+      { missing: missingFrom(kubelabLines, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabLines) },
       { missing: [], extra: [] },
       name,
     );
@@ -132,11 +132,11 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
   await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
   await until('the pods are replaced', () => isRolledOut('2'), waitOptions);
   await kubectl('delete', 'deployment', 'web');
-  const isCollected = async () => {
+  const isGarbageCollected = async () => {
     await actAsKubelet(controlPlane.client);
     return (await kubectl.json('get', 'replicasets,pods')).items().length === 0;
   };
-  await until('the ReplicaSets and pods are gone', isCollected, waitOptions);
+  await until('the ReplicaSets and pods are gone', isGarbageCollected, waitOptions);
   t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
   t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
   t.match(controllerLog(), /horizontalpodautoscalers.*does not serve this kind/);

@@ -9,7 +9,7 @@ import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import {
-  missingForRealNode,
+  missingNodePrerequisites,
   nodeImage,
   type RealNode,
   startRealNode,
@@ -21,7 +21,7 @@ const waitOptions = { timeoutMs: 120_000 };
 const [machineIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
 const missingRequirements = [
   ...(await unmetRequirements(createRealWorld({ host: 'test' }), ['rights'])),
-  ...missingForRealNode(),
+  ...missingNodePrerequisites(),
 ];
 const isIsolated = process.argv[2] === 'isolated';
 if (missingRequirements.length > 0) {
@@ -55,14 +55,14 @@ const fetchFromPod = (pod: string, url: string) =>
   until(`${pod} gets ${url}`, () => execInPod(pod, `timeout 5 wget -qO- ${url}`), waitOptions);
 
 async function connectToHost(node: RealNode): Promise<void> {
-  const machine = [
+  const hostCommands = [
     'ip link set lo up',
     'sysctl -w net.ipv4.ip_forward=1',
     `ip link add lan type veth peer name eth0 netns ${node.pid}`,
     `ip address add ${machineIp}/24 dev lan`,
     'ip link set lan up',
   ];
-  await mustRun('sh', ['-ec', machine.join('\n')]);
+  await mustRun('sh', ['-ec', hostCommands.join('\n')]);
   await node.shell(
     `ip address add ${nodeIp}/24 dev eth0; ip link set eth0 up; ip route add default via ${machineIp}`,
   );
@@ -124,15 +124,15 @@ t.test('kubeadm joins with the printed commands', async (t) => {
 });
 
 t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', async (t) => {
-  const kubeadm = (...args: string[]) =>
+  const kubeadmToken = (...args: string[]) =>
     node.shell(`kubeadm token ${args.join(' ')} --kubeconfig /run/admin.conf`);
   await node.shell(`sed s/127.0.0.1/${machineIp}/ ${cluster.kubeconfig} >/run/admin.conf`);
-  const [id] = (await kubeadm('create')).split('.');
-  t.match(await kubeadm('list'), new RegExp(`^(?=[^]*${id}\\.)(?=[^]*made by kubelab join-command)`));
+  const [tokenId] = (await kubeadmToken('create')).split('.');
+  t.match(await kubeadmToken('list'), new RegExp(`^(?=[^]*${tokenId}\\.)(?=[^]*made by kubelab join-command)`));
   const signatures = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
   await until(
     'the map is signed',
-    async () => (await signatures()).includes(`jws-kubeconfig-${id}`),
+    async () => (await signatures()).includes(`jws-kubeconfig-${tokenId}`),
     waitOptions,
   );
 
@@ -167,8 +167,8 @@ t.test('logs, exec and attach', async (t) => {
       `WebSocket: ${webSockets}`,
     );
   }
-  const inTerminal = `${kubectl.path} --kubeconfig ${cluster.kubeconfig} exec -it real -- sh -c 'until stty size | grep 31; do sleep 0.1; done'`;
-  t.match(await mustRun('script', ['-qec', `stty rows 31 cols 91; ${inTerminal}`, '/dev/null']), '31 91');
+  const ttyCommand = `${kubectl.path} --kubeconfig ${cluster.kubeconfig} exec -it real -- sh -c 'until stty size | grep 31; do sleep 0.1; done'`;
+  t.match(await mustRun('script', ['-qec', `stty rows 31 cols 91; ${ttyCommand}`, '/dev/null']), '31 91');
   t.match((await kubectl.result(['exec', 'real', '--', 'absent'])).stderr, 'executable file not found');
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { writeClusterIpEcho, untilPods } from '../src/echo.js';
-import { namesOf, writeLoad } from '../src/load.js';
+import { listNames, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 
 const cluster = testCluster({ port: 29_043 });
@@ -17,7 +17,7 @@ let acknowledgedWrites: string[] = [];
 
 t.teardown(() => cluster.remove());
 
-async function namesOfKind(kind: string): Promise<string[]> {
+async function listComponentNames(kind: string): Promise<string[]> {
   return (await cluster.components()).flatMap((component) =>
     component.kind === kind ? [component.name] : [],
   );
@@ -55,7 +55,7 @@ t.test(
       ['node', '--taint', 'a:PreferNoSchedule'],
     ])
       await cluster.kubelab('add', ...args);
-    t.equal((await namesOfKind('etcd-raft')).length, 5);
+    t.equal((await listComponentNames('etcd-raft')).length, 5);
     const node = await kubectl.json('get', 'node', 'node-3');
     t.equal(node.at('status.allocatable.cpu'), '500m');
     t.match(node.at('metadata.labels'), {
@@ -64,13 +64,13 @@ t.test(
     });
 
     const leader = (await cluster.withRole('etcd-raft', 'leader')).name;
-    const leaving = [leader, leader === 'etcd-raft-0' ? 'etcd-raft-1' : 'etcd-raft-0'];
-    for (const name of [...leaving, 'node-1']) await cluster.kubelab('remove', name);
+    const removedMembers = [leader, leader === 'etcd-raft-0' ? 'etcd-raft-1' : 'etcd-raft-0'];
+    for (const name of [...removedMembers, 'node-1']) await cluster.kubelab('remove', name);
     await untilPods(kubectl, 3);
     await cluster.kubelab('remove', 'node-2');
-    const members = await namesOfKind('etcd-raft');
-    t.strictSame([members.length, members.filter((name) => leaving.includes(name))], [3, []]);
-    t.strictSame([...(await namesOf(kubectl, 'nodes'))], ['node-3', 'node-4']);
+    const members = await listComponentNames('etcd-raft');
+    t.strictSame([members.length, members.filter((name) => removedMembers.includes(name))], [3, []]);
+    t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-3', 'node-4']);
     await untilPods(kubectl, 3);
     t.equal(await finishVerdict(), 'clean');
 
@@ -84,15 +84,15 @@ t.test(
   'after two members have lost their disks, the backup brings back every write',
   { timeout },
   async (t) => {
-    const lost = (await namesOfKind('etcd-raft')).slice(0, 2);
-    for (const name of lost) {
+    const lostMembers = (await listComponentNames('etcd-raft')).slice(0, 2);
+    for (const name of lostMembers) {
       await cluster.kubelab('stop', name);
       rmSync(dataPathOf(name), { recursive: true });
     }
-    t.match((await cluster.kubelabResult('replace', `${lost[0]}`)).stderr, /kubelab .*restore FILE/);
+    t.match((await cluster.kubelabResult('replace', `${lostMembers[0]}`)).stderr, /kubelab .*restore FILE/);
     await cluster.kubelab('restore', dataPathOf('backup.tar'), '--yes');
     await cluster.untilReady();
-    const stored = await namesOf(kubectl, 'configmaps');
+    const stored = await listNames(kubectl, 'configmaps');
     t.strictSame(
       acknowledgedWrites.filter((name) => !stored.has(name)),
       [],
@@ -127,7 +127,7 @@ t.test(
       waitOptions,
     );
 
-    const [member = ''] = await namesOfKind('etcd-raft');
+    const [member = ''] = await listComponentNames('etcd-raft');
     await cluster.kubelab('replace', member, '--no-wait');
     process.kill(Number(readFileSync(dataPathOf('supervisor.pid'), 'utf8')), 'SIGKILL');
     writeFileSync(dataPathOf('cluster.yaml'), 'apiservers: 1\nschedulers: 1\nwithout: [dashboard]\n');
@@ -138,8 +138,8 @@ t.test(
       async () => !/ is (leaving|joining|being)/.test(await status()),
       waitOptions,
     );
-    t.strictSame([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
-    const namesByKind = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
+    t.strictSame([...(await listNames(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
+    const namesByKind = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(listComponentNames));
     t.strictSame(
       namesByKind.map((names) => names.length),
       [3, 1, 2],

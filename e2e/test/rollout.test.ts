@@ -86,8 +86,8 @@ t.test('a rollout with a missing image exceeds its progress deadline, and can be
   await kubectl('patch', 'deployment', 'web', '-p={"spec":{"progressDeadlineSeconds":600}}');
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
-  const images = '-o=jsonpath={.items[*].spec.containers[0].image}';
-  const listPodImages = async () => (await kubectl('get', 'pods', '-l', 'app=web', images)).split(' ');
+  const imagesFlag = '-o=jsonpath={.items[*].spec.containers[0].image}';
+  const listPodImages = async () => (await kubectl('get', 'pods', '-l', 'app=web', imagesFlag)).split(' ');
   // `rollout status` does not wait for pods that are being deleted.
   await until('the broken pods are gone', async () => !(await listPodImages()).includes('no-such-image:1'), {
     timeoutMs: 60_000,

@@ -46,11 +46,11 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
   const kubectl = cluster.kubectl();
 
   await apply(podManifest('selective', { nodeSelector: { disk: 'ssd' } }));
-  const message =
+  const expectedMessage =
     "0/2 nodes are available: 2 node(s) didn't match Pod's node affinity/selector. no new claims to deallocate, preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.";
   await until(
     'the condition is set',
-    async () => (await schedulingMessageOf('selective')) === message,
+    async () => (await schedulingMessageOf('selective')) === expectedMessage,
     waitOptions,
   );
   const events = await until(
@@ -61,7 +61,7 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
     },
     waitOptions,
   );
-  t.ok(events.includes(message));
+  t.ok(events.includes(expectedMessage));
 
   const whyResult = await cluster.kubelabResult('why', 'selective', '-o', 'json');
   t.equal(whyResult.code, 1);

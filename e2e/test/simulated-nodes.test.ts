@@ -26,7 +26,7 @@ const buildObject = (apiVersion: string, kind: string, name: string, spec: objec
   metadata: { name, namespace: 'shop' },
   spec,
 });
-const job = (name: string) =>
+const buildJob = (name: string) =>
   buildObject('batch/v1', 'Job', name, {
     backoffLimit: 0,
     template: { spec: { restartPolicy: 'Never', containers: [{ name, image: name }] } },
@@ -46,8 +46,8 @@ const cluster = await startCluster({
       template: { metadata: { labels }, spec: { securityContext, containers: [databaseContainer] } },
       volumeClaimTemplates: [pvcTemplate],
     }),
-    job('backup'),
-    job('restore'),
+    buildJob('backup'),
+    buildJob('restore'),
   ],
 });
 t.teardown(() => cluster.stop());
@@ -59,11 +59,11 @@ const clusterKubectl = createKubectl(defaultKubectl(), {
 const kubectl = (...args: string[]) => clusterKubectl.result(['-n', 'shop', ...args]);
 
 function waitForField(resource: string, path: string, expected: string): Promise<unknown> {
-  const matches = async () => {
+  const hasExpectedValue = async () => {
     const { code, stdout } = await kubectl('get', resource, '-o', `jsonpath={${path}}`);
     return code === 0 && stdout.split(' ').sort().join(' ') === expected;
   };
-  return until(`${path} of ${resource} is '${expected}'`, matches, { timeoutMs: 90_000, everyMs: 500 });
+  return until(`${path} of ${resource} is '${expected}'`, hasExpectedValue, { timeoutMs: 90_000, everyMs: 500 });
 }
 
 const waitForEndpoints = (podNames: string) =>

@@ -50,11 +50,11 @@ spec:
 
 const versions = () =>
   kubectlsToTest().map((path) => ({ name: path.split('/').at(-1) ?? path, kubectl: cluster.kubectl(path) }));
-const mainContainer = ['box', '-c', 'main'];
+const mainContainerArgs = ['box', '-c', 'main'];
 
 /** Runs kubectl in a terminal and returns its output and exit code. */
 async function runInTerminal(kubectl: Kubectl, args: readonly string[], prompt: RegExp, input: string) {
-  const child = await world.processes.interactive({
+  const child = await world.processes.spawnInteractive({
     command: kubectl.path,
     args: ['--cache-dir', join(folder, 'cache'), ...args],
     env: { PATH: process.env.PATH ?? '', KUBECONFIG: cluster.kubeconfig, HOME: folder, TERM: 'xterm' },
@@ -83,27 +83,27 @@ t.test('the cluster starts and runs a pod with two containers', async (t) => {
 });
 
 t.test('exec: output, errors, input, exit code', async (t) => {
-  const megabyte = randomBytes(2 ** 20).toString('base64');
-  const sum = createHash('sha256').update(megabyte).digest('hex');
+  const largeInput = randomBytes(2 ** 20).toString('base64');
+  const sum = createHash('sha256').update(largeInput).digest('hex');
   for (const { name, kubectl } of versions()) {
     const script = 'echo "$COLOUR"; echo bad >&2; exit 7';
-    const result = await kubectl.result(['exec', ...mainContainer, '--', 'sh', '-c', script]);
+    const result = await kubectl.result(['exec', ...mainContainerArgs, '--', 'sh', '-c', script]);
     t.equal(result.code, 7, `${name}: exit code`);
     t.equal(result.stdout, 'green\n');
     t.equal(result.stderr, 'bad\ncommand terminated with exit code 7\n');
-    const hashResult = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'sha256sum'], megabyte);
+    const hashResult = await kubectl.result(['exec', '-i', ...mainContainerArgs, '--', 'sha256sum'], largeInput);
     t.match(hashResult.stdout, sum, `${name}: all input and its EOF arrive`);
-    const catResult = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'cat'], megabyte);
-    t.equal(catResult.stdout, megabyte, `${name}: all of the output`);
+    const catResult = await kubectl.result(['exec', '-i', ...mainContainerArgs, '--', 'cat'], largeInput);
+    t.equal(catResult.stdout, largeInput, `${name}: all of the output`);
     const devFileResult = await kubectl.result(
-      ['exec', '-i', ...mainContainer, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
+      ['exec', '-i', ...mainContainerArgs, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
       'x',
     );
     t.equal(devFileResult.stderr, 'x', `${name}: /dev/stdin and /dev/stderr work`);
     const unknownContainer = await kubectl.result(['exec', 'box', '-c', 'nobody', '--', 'true']);
     t.equal(unknownContainer.code, 1);
     t.match(unknownContainer.stderr, /container nobody is not valid for pod box/, name);
-    const unknownCommand = await kubectl.result(['exec', ...mainContainer, '--', 'no-such-command']);
+    const unknownCommand = await kubectl.result(['exec', ...mainContainerArgs, '--', 'no-such-command']);
     t.equal(unknownCommand.code, 1);
     t.match(unknownCommand.stderr, /executable file not found in \$PATH/, name);
   }
@@ -114,7 +114,7 @@ t.test('exec -it: the terminal has the size of the local one', async (t) => {
     const args = [
       'exec',
       '-it',
-      ...mainContainer,
+      ...mainContainerArgs,
       '--',
       'sh',
       '-c',
@@ -225,7 +225,7 @@ t.test('users who can only read pods cannot run commands in them', async (t) => 
   await kubectl('create', 'role', 'reader', ...rule);
   await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=reader');
   for (const { name, kubectl: client } of versions()) {
-    const refusedResult = await client.result(['exec', ...mainContainer, '--as=reader', '--', 'id']);
+    const refusedResult = await client.result(['exec', ...mainContainerArgs, '--as=reader', '--', 'id']);
     t.equal(refusedResult.code, 1, name);
     t.match(refusedResult.stderr, /cannot create resource "pods\/exec"/, name);
   }

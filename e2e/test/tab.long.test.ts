@@ -51,12 +51,12 @@ async function recordRunInNodeJs(): Promise<string> {
   return linkOf(simulation);
 }
 
-async function momentOf(page: Page): Promise<unknown> {
+async function readReplayLink(page: Page): Promise<unknown> {
   await page.getByRole('button', { name: 'Resume', exact: true }).first().waitFor();
   return page.evaluate(storedMoment);
 }
 
-const moment = await recordRunInNodeJs();
+const replayLink = await recordRunInNodeJs();
 t.teardown(() => site.close());
 
 t.test('Chromium', async (t) => {
@@ -80,8 +80,8 @@ t.test('Chromium', async (t) => {
     'the start needs none of the parts that load on demand',
   );
 
-  await page.goto(`${site.url}#/start?moment=${moment}`);
-  t.equal(await momentOf(page), moment, 'a link replays to the same hash as in Node.js');
+  await page.goto(`${site.url}#/start?moment=${replayLink}`);
+  t.equal(await readReplayLink(page), replayLink, 'a link replays to the same hash as in Node.js');
   await page.getByRole('button', { name: 'Terminal', exact: true }).click();
   await page.getByText('kubectl logs deployment/web').first().waitFor();
 
@@ -92,17 +92,17 @@ t.test('Chromium', async (t) => {
     .click();
   await page.getByRole('button', { name: /Rewind to/ }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  const rewound = await momentOf(page);
+  const rewound = await readReplayLink(page);
   await page.getByText('deployment.apps/web created').waitFor();
   t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
   const workersStarted = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
   const workerStartsBefore = workersStarted();
   await page.reload();
-  t.equal(await momentOf(page), rewound, 'the cluster state survives a reload');
+  t.equal(await readReplayLink(page), rewound, 'the cluster state survives a reload');
   t.equal(workersStarted(), workerStartsBefore, 'the worker outlives the reload, so nothing is replayed');
   await page.getByText('deployment.apps/web created').waitFor();
 
-  await page.evaluate(`location.hash = '#/?moment=${moment.slice(0, -20)}'`);
+  await page.evaluate(`location.hash = '#/?moment=${replayLink.slice(0, -20)}'`);
   await page.getByText('This link is damaged').waitFor();
   t.equal(await page.evaluate(storedMoment), rewound, 'an invalid link does not change the cluster state');
   t.strictSame(problems, []);
@@ -113,10 +113,10 @@ t.test('Chromium', async (t) => {
 });
 
 t.test('Firefox replays a link to the same hash as Node.js', async (t) => {
-  const firefox = await openInFirefox(`${site.url}report.html#/?moment=${moment}`);
+  const firefox = await openInFirefox(`${site.url}report.html#/?moment=${replayLink}`);
   t.teardown(() => firefox.close());
   const reached = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
   const deadlineMs = Date.now() + waitTimeoutMs;
   while (reached() === undefined && Date.now() < deadlineMs) await sleep(200);
-  t.equal(reached(), moment);
+  t.equal(reached(), replayLink);
 });

@@ -57,11 +57,11 @@ t.test(
   async (t) => {
     await page.locator('.health-good').waitFor();
     await page.reload(); // Clears the list of recent events.
-    const leading = '[data-component^=etcd-raft].node-leads';
-    const oldLeader = (await page.locator(leading, { hasText: 'term' }).getAttribute('data-component')) ?? '';
+    const leaderSelector = '[data-component^=etcd-raft].node-leads';
+    const oldLeader = (await page.locator(leaderSelector, { hasText: 'term' }).getAttribute('data-component')) ?? '';
     await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
     await page.getByRole('button', { name: 'Kill the leader' }).click();
-    await page.locator(`${leading}:not([data-component=${oldLeader}])`).waitFor();
+    await page.locator(`${leaderSelector}:not([data-component=${oldLeader}])`).waitFor();
     const eventItems = page.locator('.happenings li');
     await eventItems.filter({ hasText: `${oldLeader} is back after` }).waitFor();
     const incidentLink = eventItems.getByRole('link', { name: 'is the new leader' });
@@ -108,9 +108,9 @@ t.test(
     await page.locator('[data-service="default/shop"]').click();
     t.match(await page.locator('.endpoints li').textContent(), /^shopready.* on node-\d/);
     await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"ports":[{"port":8080,"targetPort":9}]}}');
-    const mark = '.failure-mark[title$=":9"]';
-    await requestUntil(mark);
-    await page.locator(mark).click();
+    const failureSelector = '.failure-mark[title$=":9"]';
+    await requestUntil(failureSelector);
+    await page.locator(failureSelector).click();
     t.match(
       await page.locator('.connection-steps').textContent(),
       /kube-proxy-\d chooses.*shop on node-\d did not accept/,

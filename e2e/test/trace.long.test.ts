@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { joinTrace, type SpanRecord } from '@kubelab/telemetry';
+import { buildTraceTree, type SpanRecord } from '@kubelab/telemetry';
 import t, { type Test } from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { checkSecretIsRedacted } from '../src/opened-secret.js';
@@ -57,7 +57,7 @@ function parseSpans(stdout: string): SpanRecord[] {
  */
 function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   t.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1, 'one trace');
-  const { roots, orphans } = joinTrace(spans);
+  const { roots, orphans } = buildTraceTree(spans);
   t.equal(roots.length, 1, 'one root');
   const orphanNames = orphans.map(({ span }) => `${span.name} of ${span.instance}`);
   t.strictSame(orphanNames, [], 'every span has its parent');
@@ -292,8 +292,8 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   t.match(stored, { code: 0, stderr: /history-0 is not responding/, stdout: / created\n/ });
   await cluster.kubelab('start', 'history-0');
   await cluster.kubelab('stop', 'apiserver');
-  const isBack = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
-  await until('history-0 answers', isBack, { timeoutMs: 60_000 });
+  const isHistoryAvailable = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
+  await until('history-0 answers', isHistoryAvailable, { timeoutMs: 60_000 });
   const { revisions } = JSON.parse(await timeline());
   const expectedCause = /POST pods\/binding by kubernetes-admin/;
   t.match(revisions.slice(0, 2), [

@@ -31,13 +31,13 @@ t.test('fields keep their managers, and components use the field manager names o
     new Set(['kube-controller-manager', 'kube-scheduler', 'kubelet']),
   );
   t.match(podJson, '"divisor":"0"');
-  const map = {
+  const configMap = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'settings' },
     data: { colour: 'red' },
   };
-  t.match((await kubectl.result([...applyArgs, '-'], JSON.stringify(map))).stderr, 'conflict with "installer"');
+  t.match((await kubectl.result([...applyArgs, '-'], JSON.stringify(configMap))).stderr, 'conflict with "installer"');
 });
 
 /**
@@ -115,8 +115,8 @@ t.test('a Service gets its IPAddress', async (t) => {
 
 t.test('a rollback finds the earlier ReplicaSet, and the current startup flags apply', async (t) => {
   await kubectl('rollout', 'undo', 'deployment/web');
-  const isBack = async () => (await readField('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
-  await until('the first revision runs', isBack, waitOptions);
+  const isRolledBack = async () => (await readField('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
+  await until('the first revision runs', isRolledBack, waitOptions);
   t.ok(
     readAuditLines().some((line) => /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line)),
   );

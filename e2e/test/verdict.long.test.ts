@@ -67,8 +67,8 @@ t.test(
     const violation = await until(
       'the verdict has a counterexample',
       async () => {
-        const now = await verdict();
-        return now.store.counterexample?.html === undefined ? undefined : now;
+        const latestVerdict = await verdict();
+        return latestVerdict.store.counterexample?.html === undefined ? undefined : latestVerdict;
       },
       { timeoutMs: 120_000, everyMs: 1_000 },
     );

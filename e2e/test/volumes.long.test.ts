@@ -78,9 +78,9 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   t.match(processStat, /\) Z/, 'the old writer has exited');
 
   await cluster.kubelab('resume', 'node-2');
-  const isFree = async () =>
+  const isDiskReleased = async () =>
     (await kubectl.json('get', 'node', 'node-2')).at('status.volumesInUse') === undefined;
-  await until('the old node has released the disk', isFree, waitOptions);
+  await until('the old node has released the disk', isDiskReleased, waitOptions);
   t.strictSame(
     writers().map((line) => line.split(' ')[0]),
     ['node-2', 'node-1'],

@@ -23,12 +23,12 @@ const requestScript = (host: string) =>
 
 /** Waits until the output matches, and returns the exit code. */
 async function untilWhy(question: string, expected: RegExp): Promise<number> {
-  const matches = async () => {
+  const checkOutput = async () => {
     const result = await cluster.kubelabResult('why', ...question.split(' '));
     if (!expected.test(result.stdout)) throw new Error(result.stdout + result.stderr);
     return result;
   };
-  const { code, stdout } = await until(`why ${question} matches ${expected}`, matches, waitOptions);
+  const { code, stdout } = await until(`why ${question} matches ${expected}`, checkOutput, waitOptions);
   t.comment(stdout);
   return code;
 }

@@ -72,26 +72,26 @@ export async function bootGuest({ work, image }: { work: string; image: string }
   mkdirSync(join(work, 'shared'));
   const consoleLog = join(work, 'console.log');
   const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
-  const machine = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debianRoot, work, consoleLog]);
+  const vmProcess = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debianRoot, work, consoleLog]);
   const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
-  let jobs = 0;
+  let jobCount = 0;
   return {
-    stop: machine.stop,
+    stop: vmProcess.stop,
     shell:
       (user, prelude = '') =>
       async (script) => {
-        jobs += 1;
+        jobCount += 1;
         // Scripts reach the VM through a shared folder: the guest runs each .job file, and writes .out and
         // .code files.
-        const job = join(work, `shared/${jobs}.${user}`);
-        writeFileSync(job, ['set -e -o pipefail', `cd ${guestCheckout}`, prelude, script].join('\n'));
-        renameSync(job, `${job}.job`);
-        const readExitCode = async () => readIfExists(`${job}.code`).trim() || undefined;
+        const jobPath = join(work, `shared/${jobCount}.${user}`);
+        writeFileSync(jobPath, ['set -e -o pipefail', `cd ${guestCheckout}`, prelude, script].join('\n'));
+        renameSync(jobPath, `${jobPath}.job`);
+        const readExitCode = async () => readIfExists(`${jobPath}.code`).trim() || undefined;
         const code = await until('the script exits', readExitCode, waitOptions).catch(
           () => `a timeout. The console shows:\n${readIfExists(consoleLog).slice(-3_000)}`,
         );
-        if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${job}.out`)}`);
-        return readIfExists(`${job}.out`);
+        if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${jobPath}.out`)}`);
+        return readIfExists(`${jobPath}.out`);
       },
   };
 }

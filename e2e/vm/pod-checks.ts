@@ -28,15 +28,15 @@ const fetchWebScript = `node -e "fetch('http://127.0.0.1:30080/').then((r) => r.
 
 /** Starts pods from an image, and checks their network, privileges, limits and CPU shares. */
 export async function checkPods(t: Test, shell: Shell): Promise<void> {
-  const limits = (cpu: string) => ({
+  const resourceFields = (cpu: string) => ({
     resources: { requests: { cpu: '10m' }, limits: { cpu, memory: '64Mi' } },
   });
   await shell('kubelab image load pod-image');
   await shell(
     createScript(
       webService,
-      buildPod('web', 'httpd -f -p 8080 -h /www', limits('500m')),
-      buildPod('greedy', 'tail /dev/zero', limits('1')),
+      buildPod('web', 'httpd -f -p 8080 -h /www', resourceFields('500m')),
+      buildPod('greedy', 'tail /dev/zero', resourceFields('1')),
       buildPod('privileged', 'true', { securityContext: { privileged: true } }),
     ),
   );
@@ -76,8 +76,8 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   };
   const [cappedCpuMs = 0] = await measureCpuMs('capped');
   t.ok(cappedCpuMs > 150 && cappedCpuMs < 450, `a limit of 100m gives ${cappedCpuMs} ms in 3 s`);
-  const [small = 0, large = 0] = await measureCpuMs('small', 'large');
-  t.ok(large > 5 * small && large < 12 * small, `requests of 100m and 800m give ${small} and ${large} ms`);
+  const [small = 0, largeCpuMs = 0] = await measureCpuMs('small', 'large');
+  t.ok(largeCpuMs > 5 * small && largeCpuMs < 12 * small, `requests of 100m and 800m give ${small} and ${largeCpuMs} ms`);
 }
 
 /**

@@ -75,7 +75,7 @@ for (const [name, scenario] of Object.entries(scenarios)) {
 }
 
 t.test('AppArmor denied nothing', async (t) => {
-  const log = await rootShell('dmesg');
-  t.match(log, 'apparmor="STATUS"', "the kernel log has AppArmor's messages");
-  t.strictSame(log.match(/apparmor="DENIED".*/g), null);
+  const kernelLog = await rootShell('dmesg');
+  t.match(kernelLog, 'apparmor="STATUS"', "the kernel log has AppArmor's messages");
+  t.strictSame(kernelLog.match(/apparmor="DENIED".*/g), null);
 });

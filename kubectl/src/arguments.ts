@@ -27,19 +27,19 @@ export class Arguments {
     });
     const remainingArgs = [...raw];
     for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
-      const [, long, assignedValue] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+      const [, longName, assignedValue] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
       if (arg === '--') this.command.push(...remainingArgs.splice(0));
       else if (arg === '-' || !arg.startsWith('-')) this.positionals.push(arg);
       else {
         const flag = knownFlags.find(({ name, short }) =>
-          long === undefined ? short === arg[1] : name === long,
+          longName === undefined ? short === arg[1] : name === longName,
         );
-        const displayName = long === undefined ? `'${arg[1]}' in ${arg}` : `--${long}`;
+        const displayName = longName === undefined ? `'${arg[1]}' in ${arg}` : `--${longName}`;
         if (flag === undefined)
           throw new KubectlError(
-            `unknown ${long === undefined ? 'shorthand ' : ''}flag: ${displayName}\n${unknownFlagHint}`,
+            `unknown ${longName === undefined ? 'shorthand ' : ''}flag: ${displayName}\n${unknownFlagHint}`,
           );
-        const tail = long === undefined ? arg.slice(2) : '';
+        const tail = longName === undefined ? arg.slice(2) : '';
         const hasMoreSwitches = tail !== '' && !flag.takesValue && !tail.startsWith('=');
         if (hasMoreSwitches) remainingArgs.unshift(`-${tail}`);
         const inlineValue = tail === '' || hasMoreSwitches ? assignedValue : tail.replace(/^=/, '');
@@ -86,13 +86,13 @@ export class Arguments {
   /** Returns the value of a boolean flag. */
   isEnabled(name: string, fallback = false): boolean {
     const value = this.allValues(name).at(-1) ?? String(fallback);
-    if (!/^(t|true|1|f|false|0)$/i.test(value)) throw this.#invalid(name, 'true or false');
+    if (!/^(t|true|1|f|false|0)$/i.test(value)) throw this.#invalidValueError(name, 'true or false');
     return /^[t1]/i.test(value);
   }
 
   integer(name: string): number | undefined {
     const value = this.allValues(name).at(-1);
-    if (value !== undefined && !/^[-+]?\d+$/.test(value)) throw this.#invalid(name, 'a whole number');
+    if (value !== undefined && !/^[-+]?\d+$/.test(value)) throw this.#invalidValueError(name, 'a whole number');
     return value === undefined ? undefined : Number(value);
   }
 
@@ -101,11 +101,11 @@ export class Arguments {
     const value = this.allValues(name).at(-1);
     if (value === undefined) return undefined;
     const ms = durationMs(value);
-    if (ms === undefined) throw this.#invalid(name, 'a duration such as 30s');
+    if (ms === undefined) throw this.#invalidValueError(name, 'a duration such as 30s');
     return ms;
   }
 
-  #invalid(name: string, expected: string): KubectlError {
+  #invalidValueError(name: string, expected: string): KubectlError {
     return new KubectlError(
       `invalid argument "${this.text(name) ?? ''}" for "--${name}" flag: expected ${expected}`,
     );

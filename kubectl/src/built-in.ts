@@ -38,15 +38,15 @@ type ContextWithVerbs = KubectlContext & { readonly verbs: readonly Verb[] };
 
 async function runCommand(context: ContextWithVerbs, raw: readonly string[], errors: KubectlError[]): Promise<void> {
   const { verbs } = context;
-  const { words, remainingArgs } = leadingWords(raw);
+  const { words, remainingArgs } = splitLeadingWords(raw);
   const wantsHelp = words[0] === 'help';
   if (wantsHelp) words.shift();
   const verb = verbs.findLast(({ name }) =>
     name.split(' ').every((spellings, index) => spellings.split('|').includes(words[index] ?? '')),
   );
   // Reports `create pod` as an unknown command instead of treating `pod` as an argument.
-  const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
-  if (verb === undefined || isUnknown) {
+  const isUnknownSubcommand = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
+  if (verb === undefined || isUnknownSubcommand) {
     const isGroup = verbs.some((candidate) => titleOf(candidate).startsWith(`${words.join(' ')} `));
     if (words.length === 0 || isGroup) return context.terminal.print(formatCommandList(context, words.join(' ')));
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
@@ -64,7 +64,7 @@ async function runCommand(context: ContextWithVerbs, raw: readonly string[], err
 }
 
 /** Returns the words before the first flag of a verb. The common flags may come between them. */
-function leadingWords(raw: readonly string[]): { words: string[]; remainingArgs: string[] } {
+function splitLeadingWords(raw: readonly string[]): { words: string[]; remainingArgs: string[] } {
   const [words, globalFlags, rest]: [string[], string[], string[]] = [[], [], [...raw]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {
     if (/^(-[nsv]|--v|--request-timeout|--namespace|--server|--as|--as-group)$/.test(word))

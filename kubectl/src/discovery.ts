@@ -40,12 +40,12 @@ export async function canScale(session: Session, kind: KindInfo): Promise<boolea
 export async function servedKinds(session: Session): Promise<KindInfo[]> {
   return (await servedGroups(session)).flatMap(({ metadata, versions }) =>
     versions.flatMap(({ version, resources = [] }) =>
-      resources.map((resource) => kindOf({ group: metadata.name ?? '', version }, resource)),
+      resources.map((resource) => toKindInfo({ group: metadata.name ?? '', version }, resource)),
     ),
   );
 }
 
-function kindOf(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resource): KindInfo {
+function toKindInfo(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resource): KindInfo {
   const { kind } = served.responseKind;
   return {
     ...groupVersion,
@@ -99,10 +99,10 @@ export async function resolveKinds(session: Session, typeName: string): Promise<
 function matchesName(kind: KindInfo, typeName: string): boolean {
   const [name = '', ...groupParts] = typeName.toLowerCase().split('.');
   const group = groupParts.join('.');
-  const isAbbreviation = groupParts.length < 2 && kind.group.startsWith(group);
+  const isGroupPrefix = groupParts.length < 2 && kind.group.startsWith(group);
   return (
     isKindNamed(kind, name) &&
-    (isAbbreviation || [kind.group, `${kind.version}.${kind.group}`].includes(group))
+    (isGroupPrefix || [kind.group, `${kind.version}.${kind.group}`].includes(group))
   );
 }
 

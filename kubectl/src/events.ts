@@ -10,7 +10,7 @@ function lastSeenMs({ series, lastTimestamp, eventTime }: EventFields): number {
  * Sorts Events by when they were last seen. Most timestamps have only whole seconds, so ties are broken by
  * resourceVersion.
  */
-export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
+export function sortOldestFirst<T extends EventFields>(events: readonly T[]): T[] {
   const lastSeenSecond = (event: T) => Math.floor(lastSeenMs(event) / 1000) || 0;
   const revision = ({ metadata }: T) => Number(metadata?.resourceVersion) || 0;
   return events.toSorted((a, b) => lastSeenSecond(a) - lastSeenSecond(b) || revision(a) - revision(b));

@@ -2,7 +2,7 @@ import type { ApiRequest, ApiTransport } from '@kubelab/client';
 import type { Arguments } from './arguments.js';
 import { KubectlError } from './contract.js';
 
-export function impersonationOf(args: Arguments): Record<string, string[]> {
+export function impersonationHeaders(args: Arguments): Record<string, string[]> {
   const [user = '', groups] = [args.text('as'), args.allValues('as-group')];
   if (user === '' && groups.length > 0)
     throw new KubectlError('--as-group needs --as, because groups cannot be impersonated without a user');

@@ -17,7 +17,7 @@ export function compileFieldPath(text: string): JsonPath {
 }
 
 /** Parses a template of `-o jsonpath`. */
-export function jsonPathTemplate(text: string, asJson: boolean): (value: unknown) => string {
+export function compileJsonPathTemplate(text: string, asJson: boolean): (value: unknown) => string {
   const evaluate = withErrorPrefix(`error parsing jsonpath ${text},`, () => parseJsonPathTemplate(text));
   return (value) =>
     withErrorPrefix(`error executing jsonpath ${JSON.stringify(text)}: Error executing template:`, () =>

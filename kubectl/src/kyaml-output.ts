@@ -16,7 +16,7 @@ function render(value: unknown, indent: string): string {
   const innerIndent = `${indent}  `;
   const renderBlock = (lines: readonly string[]) =>
     lines.length === 0 ? '' : `\n${lines.map((line) => `${innerIndent}${line},\n`).join('')}${indent}`;
-  if (typeof value === 'string') return value.includes('\n') ? multiline(value, innerIndent) : quote(value);
+  if (typeof value === 'string') return value.includes('\n') ? renderMultiline(value, innerIndent) : quote(value);
   if (Array.isArray(value)) {
     const hasScalars = value.some((item) => !isObject(item) && !Array.isArray(item));
     const items = value.map((item) => render(item, hasScalars ? innerIndent : indent));
@@ -39,7 +39,7 @@ function quote(text: string): string {
  * Quotes a string across several lines. YAML drops the spaces at the start of a continued line, unless a
  * backslash precedes them.
  */
-function multiline(text: string, indent: string): string {
+function renderMultiline(text: string, indent: string): string {
   const lines = text
     .split(/(?<=\n)/)
     .map((line) => `${/^[ \t]/.test(line) ? '\\' : ' '}${quote(line).slice(1, -1)}`);

@@ -47,8 +47,8 @@ export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | un
   const serverSideEntry = entryOf(serverSideManager);
   if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? '')) return recorded;
   const otherSets = managedFields.filter((other) => other !== serverSideEntry).map(({ fieldsV1 }) => fieldsV1);
-  const owned = membersOf(serverSideEntry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, serverSideEntry.fieldsV1, otherSets);
-  return strategicMergePatch(kind.schema, recorded ?? {}, owned);
+  const ownedFields = membersOf(serverSideEntry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, serverSideEntry.fieldsV1, otherSets);
+  return strategicMergePatch(kind.schema, recorded ?? {}, ownedFields);
 }
 
 function parseAnnotation(text: string): JsonObject {

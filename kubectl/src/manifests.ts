@@ -33,7 +33,7 @@ export async function forEachManifest(
     for (const file of await readManifestFiles(session, path))
       manifests.push(...parseFile(file, parseManifests).map((object) => ({ object, file: file.path })));
   await session.tryEach(manifests, async ({ object, file }) => {
-    const kind = await kindOf(session, object, file);
+    const kind = await resolveManifestKind(session, object, file);
     await visit({ kind, object: withNamespace(session, { kind, object }) }, file);
   });
   return manifests.length;
@@ -61,7 +61,7 @@ async function readManifestFiles({ args, context }: Session, path: string): Prom
   return files;
 }
 
-async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObject, file: string) {
+async function resolveManifestKind(session: Session, { apiVersion, kind, metadata }: KubeObject, file: string) {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const matches = (served: KindInfo) =>
     served.group === group && served.version === version && served.kind === kind;

@@ -3,7 +3,7 @@ import { columns, type Terminal, terminalLine } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError } from './contract.js';
 import { compileGoTemplate } from './go-template/render.js';
-import { compileFieldPath, jsonPathTemplate } from './json-path-template.js';
+import { compileFieldPath, compileJsonPathTemplate } from './json-path-template.js';
 import { kyamlOutput } from './kyaml-output.js';
 import { readText } from './user-files.js';
 import { yamlOutput } from './yaml-output.js';
@@ -52,12 +52,12 @@ export async function resolveTemplate(context: KubectlContext, args: Arguments):
   if (path !== undefined) args.add('output', `${format}=${await readText(context, path)}`);
 }
 
-/** Like `objectPrinter`, but also supports the `wide` and `custom-columns` formats of `get`. */
-export function listPrinter(terminal: Terminal, args: Arguments): Printer | undefined {
+/** Like `createObjectPrinter`, but also supports the `wide` and `custom-columns` formats of `get`. */
+export function createListPrinter(terminal: Terminal, args: Arguments): Printer | undefined {
   const output = args.text('output') ?? '';
   if (output === 'wide') return undefined;
   if (!/^custom-columns(=|$)/.test(output))
-    return objectPrinter(
+    return createObjectPrinter(
       terminal,
       args,
       'custom-columns,go-template,json,jsonpath,jsonpath-as-json,kyaml,name,wide,yaml',
@@ -70,7 +70,7 @@ export function listPrinter(terminal: Terminal, args: Arguments): Printer | unde
 }
 
 /** Returns the printer that `-o` selects. Returns undefined for tables and messages. */
-export function objectPrinter(
+export function createObjectPrinter(
   terminal: Terminal,
   args: Arguments,
   formats = 'go-template,json,jsonpath,jsonpath-as-json,kyaml,name,yaml',
@@ -104,7 +104,7 @@ export function objectPrinter(
       if (template === '') throw new KubectlError('template format specified but no template given');
       const render = format.endsWith('template')
         ? compileGoTemplate(template)
-        : jsonPathTemplate(template, format !== 'jsonpath');
+        : compileJsonPathTemplate(template, format !== 'jsonpath');
       // Scripts get the exact text. On a terminal, control characters are escaped.
       const escapeOutput = terminal.columns === undefined ? String : terminalLine;
       return (value) => terminal.write(encoder.encode(escapeOutput(render(value))));

@@ -1,7 +1,7 @@
 import type { ApiRequest, ApiTransport } from '@kubelab/client';
 import type { KubectlContext, ServerLink } from './contract.js';
 
-const levels = { requests: 6, bodies: 8 };
+const minLevels = { requests: 6, bodies: 8 };
 const bodyBytesMax = 1_024;
 
 /**
@@ -13,16 +13,16 @@ export function loggedTransport(
   { server, transport }: ServerLink,
   level: number,
 ): ApiTransport {
-  if (level < levels.requests) return transport;
+  if (level < minLevels.requests) return transport;
   const log = (text: string) => {
     const time = new Date(clock.nowMs()).toISOString().slice(5, -1).replace('-', '').replace('T', ' ');
     terminal.progress(`I${time}] ${text}`);
   };
   const logBody = (title: string, body: Uint8Array | undefined) => {
-    if (level >= levels.bodies && body !== undefined)
+    if (level >= minLevels.bodies && body !== undefined)
       log(`"${title} Body" body=${JSON.stringify(new TextDecoder().decode(body.subarray(0, bodyBytesMax)))}`);
   };
-  const logged =
+  const withLogging =
     <T extends { readonly code: number; readonly body?: Uint8Array }>(
       send: (request: ApiRequest) => Promise<T>,
     ) =>
@@ -42,8 +42,8 @@ export function loggedTransport(
       return response;
     };
   return {
-    request: logged((request) => transport.request(request)),
-    stream: logged((request) => transport.stream(request)),
+    request: withLogging((request) => transport.request(request)),
+    stream: withLogging((request) => transport.stream(request)),
     close: () => transport.close(),
   };
 }

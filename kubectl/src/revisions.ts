@@ -41,10 +41,10 @@ export async function revisionsOf(session: Session, { kind, object }: ObjectWith
     kind.kind === 'Deployment' ? replicaSetKind : knownKind('apps', 'v1', 'ControllerRevision');
   const labelSelector = labelSelectorText(selectorOf(object) ?? {});
   const { items } = await session.client.for<ReplicaSet>(revisionKind).list({ namespace, labelSelector });
-  const numberOf = (item: KubeObject) =>
+  const revisionNumberOf = (item: KubeObject) =>
     Number(item.revision ?? item.metadata.annotations?.[revisionAnnotation]);
   return items
     .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid))
-    .map((item) => ({ number: numberOf(item), object: item }))
+    .map((item) => ({ number: revisionNumberOf(item), object: item }))
     .sort((a, b) => a.number - b.number);
 }

@@ -15,8 +15,8 @@ import { type ApiRequest, Client } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError, type ServerLink } from './contract.js';
 import { responseError, toKubectlError } from './errors.js';
-import { impersonationOf, withHeaders } from './impersonation.js';
-import { objectPrinter, type Printer, typeName } from './printers.js';
+import { impersonationHeaders, withHeaders } from './impersonation.js';
+import { createObjectPrinter, type Printer, typeName } from './printers.js';
 import { loggedTransport } from './request-log.js';
 import { withTimeout } from './request-timeout.js';
 
@@ -81,10 +81,10 @@ export class Session {
     const server = args.text('server');
     if (server !== undefined && !(URL.canParse(server) && server.startsWith('https://')))
       throw new KubectlError(`--server must be a URL such as https://127.0.0.1:6444, not "${server}"`);
-    this.impersonation = impersonationOf(args);
+    this.impersonation = impersonationHeaders(args);
     const link = context.reach(server?.replace(/\/$/, ''));
-    const logged = loggedTransport(context, link, args.integer('v') ?? 0);
-    const transport = withTimeout(logged, context.timers, args.text('request-timeout'));
+    const loggingTransport = loggedTransport(context, link, args.integer('v') ?? 0);
+    const transport = withTimeout(loggingTransport, context.timers, args.text('request-timeout'));
     if (args.text('record'))
       this.warn('Flag --record has been deprecated, --record will be removed in the future');
     this.link = { ...link, transport: withHeaders(transport, this.impersonation) };
@@ -103,7 +103,7 @@ export class Session {
         `Invalid dry-run value (${this.dryRun}). Must be "none", "server", or "client".`,
       );
     // An invalid format is refused before anything is written.
-    this.printer = verb.flags.includes(outputFlag) ? objectPrinter(context.terminal, args) : undefined;
+    this.printer = verb.flags.includes(outputFlag) ? createObjectPrinter(context.terminal, args) : undefined;
     this.#title = titleOf(verb);
     const fieldManager = verb.fieldManager ?? `kubectl-${verb.name.split(/[ |]/)[0]}`;
     const dryRun = this.dryRun === 'none' ? undefined : 'All';
@@ -272,10 +272,10 @@ export class Session {
 
   /** Gives a new object the namespace of the command. */
   placed(kind: KindInfo, object: KubeObject): ObjectWithKind {
-    const isLocal = this.dryRun === 'client';
+    const isClientDryRun = this.dryRun === 'client';
     // A printed manifest has a namespace only if the user specified one.
     const namespace =
-      kind.namespaced && (!isLocal || this.args.text('namespace')) ? this.namespace : undefined;
+      kind.namespaced && (!isClientDryRun || this.args.text('namespace')) ? this.namespace : undefined;
     const placed =
       namespace === undefined ? object : { ...object, metadata: { namespace, ...object.metadata } };
     return { kind, object: placed };

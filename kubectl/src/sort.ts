@@ -9,13 +9,13 @@ export function sortedBy<T extends { readonly object: KubeObject }>(
 ): readonly T[] {
   if (path === undefined || items.length === 0) return items;
   const findField = compileFieldPath(path);
-  const keyed = items.map((item) => ({ item, key: findField(item.object)[0] }));
-  const present = keyed.filter(({ key }) => key !== undefined);
+  const keyedItems = items.map((item) => ({ item, key: findField(item.object)[0] }));
+  const present = keyedItems.filter(({ key }) => key !== undefined);
   if (present.length === 0)
     throw new KubectlError(
       `couldn't find any field with path ${JSON.stringify(normalizeJsonPath(path))} in the list of objects`,
     );
-  const itemsWithoutField = keyed.filter(({ key }) => key === undefined).reverse();
+  const itemsWithoutField = keyedItems.filter(({ key }) => key === undefined).reverse();
   return [...itemsWithoutField, ...present.sort((a, b) => compareKeys(a.key, b.key, path))].map(({ item }) => item);
 }
 

@@ -231,8 +231,8 @@ export function splitObjectsAndChanges(
   changePattern = /^[^=].*(=|-$)/s,
 ): [objects: string[], changes: string[]] {
   const objects = words.filter((word) => !changePattern.test(word));
-  const misplaced = objects.find((word, index) => word !== words[index]);
-  if (misplaced !== undefined)
-    throw new KubectlError(`all resources must be specified before ${changeKind} changes: ${misplaced}`);
+  const misplacedArg = objects.find((word, index) => word !== words[index]);
+  if (misplacedArg !== undefined)
+    throw new KubectlError(`all resources must be specified before ${changeKind} changes: ${misplacedArg}`);
   return [objects, words.slice(objects.length)];
 }

@@ -25,15 +25,15 @@ interface Versions<T = unknown> {
 /** Returns a strategic merge patch, or a merge patch for a custom kind. Undefined if nothing differs. */
 export function threeWayPatch(kind: KindInfo, versions: Versions<JsonObject>) {
   const type = kind.schema === '' ? 'merge' : 'strategic';
-  const patch = type === 'merge' ? jsonMergePatch(versions) : mapPatch(kind.schema, versions);
+  const patch = type === 'merge' ? jsonMergePatch(versions) : diffMaps(kind.schema, versions);
   return isEmpty(patch) ? undefined : ({ type, patch } as const);
 }
 
 const isEmpty = (patch: JsonObject) => Object.keys(patch).length === 0;
-const mapOf = (value: unknown) => (isObject(value) ? value : {});
-const keysOf = (map: JsonObject) => Object.keys(map).filter((key) => map[key] !== undefined);
+const asMap = (value: unknown) => (isObject(value) ? value : {});
+const definedKeysOf = (map: JsonObject) => Object.keys(map).filter((key) => map[key] !== undefined);
 const removedKeys = (from: JsonObject, to: JsonObject) =>
-  keysOf(from).filter((key) => getField(to, key) === undefined);
+  definedKeysOf(from).filter((key) => getField(to, key) === undefined);
 
 function removals({ original, desired }: Versions<JsonObject>): JsonObject {
   return Object.fromEntries(removedKeys(original, desired).map((key) => [key, null]));
@@ -45,31 +45,31 @@ function fieldVersionsOf({ original, desired, live }: Versions<JsonObject>, key:
 
 function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
-  for (const key of keysOf(versions.desired)) {
+  for (const key of definedKeysOf(versions.desired)) {
     const { original, desired, live } = fieldVersionsOf(versions, key);
     if (isObject(desired) && (isObject(live) || !isEmpty(desired))) {
-      const nestedPatch = jsonMergePatch({ original: mapOf(original), desired, live: mapOf(live) });
+      const nestedPatch = jsonMergePatch({ original: asMap(original), desired, live: asMap(live) });
       if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
     } else if (desired === null ? original !== null : !deepEqual(desired, live)) setField(patch, key, desired);
   }
   return patch;
 }
 
-function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject {
+function diffMaps(typeName: string, versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
-  for (const key of keysOf(versions.desired)) {
+  for (const key of definedKeysOf(versions.desired)) {
     const { original, desired, live } = fieldVersionsOf(versions, key);
     const field = objectType(typeName).get(key);
     // Like kubectl, always send a field with the `replace` strategy. This is why applying a
     // PodDisruptionBudget never reports "unchanged".
     if (field?.strategies.includes('replace')) setField(patch, key, desired);
     else if (isObject(desired) && isObject(live)) {
-      const nestedPatch = diffNestedMap(field, { original: mapOf(original), desired, live });
+      const nestedPatch = diffNestedMap(field, { original: asMap(original), desired, live });
       if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
     } else if (Array.isArray(desired) && Array.isArray(live) && field?.strategies.includes('merge'))
       Object.assign(
         patch,
-        listPatch(field, { original: Array.isArray(original) ? original : [], desired, live }),
+        diffLists(field, { original: Array.isArray(original) ? original : [], desired, live }),
       );
     else if (!deepEqual(desired, live)) setField(patch, key, desired);
   }
@@ -79,9 +79,9 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
 /** Computes the patch for a nested map or a list item. `$retainKeys` clears the other members of a union. */
 function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>): JsonObject {
   const type = field?.type.is === 'list' ? field.type.of : field?.type;
-  const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
+  const patch = diffMaps(type?.is === 'object' ? type.name : '', versions);
   const { desired, live } = versions;
-  const retainedKeys = keysOf(desired).filter((key) => desired[key] !== null);
+  const retainedKeys = definedKeysOf(desired).filter((key) => desired[key] !== null);
   const hasChanges = !isEmpty(patch) || removedKeys(live, desired).length > 0;
   return field?.strategies.includes('retainKeys') && retainedKeys.length > 0 && hasChanges
     ? { $retainKeys: retainedKeys.sort(), ...patch }
@@ -92,20 +92,20 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
  * Returns what a merged list adds to its parent's patch: the changed items, and directives such as
  * `$setElementOrder`.
  */
-function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
+function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
   const [earlier, wanted, live] = [
     indexByMergeKey(field, versions.original),
     indexByMergeKey(field, versions.desired),
     indexByMergeKey(field, versions.live),
   ];
-  const pickMergeKey = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: mapOf(item)[mergeKey] });
+  const pickMergeKey = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: asMap(item)[mergeKey] });
   const changedItems = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = diffNestedMap(field, {
-      original: mapOf(earlier.get(key)),
-      desired: mapOf(item),
-      live: mapOf(live.get(key)),
+      original: asMap(earlier.get(key)),
+      desired: asMap(item),
+      live: asMap(live.get(key)),
     });
     return isEmpty(patch) ? [] : [{ ...pickMergeKey(item), ...patch }];
   });
@@ -137,7 +137,7 @@ function indexByMergeKey({ mergeKey }: Field, list: readonly unknown[]): Map<str
   const keyCounts = new Map<unknown, number>();
   return new Map(
     list.map((item) => {
-      const key = mergeKey === undefined ? item : mapOf(item)[mergeKey];
+      const key = mergeKey === undefined ? item : asMap(item)[mergeKey];
       if (key === undefined)
         throw new KubectlError(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
       keyCounts.set(key, (keyCounts.get(key) ?? 0) + 1);

@@ -14,9 +14,9 @@ export function unifiedHunks({
   readonly before: string;
   readonly after: string;
 }): string[] {
-  const marked = (mark: string, text: string) =>
-    (text.match(/.*\n|.+/g) ?? []).map((line) => mark + line.replace('\n', ''));
-  const [removed, addedLines] = [marked('-', before), marked('+', after)];
+  const prefixLines = (prefix: string, text: string) =>
+    (text.match(/.*\n|.+/g) ?? []).map((line) => prefix + line.replace('\n', ''));
+  const [removed, addedLines] = [prefixLines('-', before), prefixLines('+', after)];
   const hunks = structuredPatch('', '', before, after, '', '', { context: 3, maxEditLength: editsMax })
     ?.hunks ?? [
     {

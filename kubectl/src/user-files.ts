@@ -13,20 +13,20 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
     if (error instanceof DiskError && error.code === code) return undefined;
     throw error;
   };
-  const namesIn = (path: string) => disk.list(resolve(path)).catch(ignoreCode('notDirectory'));
-  const pathsIn = async (folder: string, names: readonly string[], levels: number): Promise<string[]> => {
+  const listNames = (path: string) => disk.list(resolve(path)).catch(ignoreCode('notDirectory'));
+  const pathsIn = async (folder: string, names: readonly string[], remainingDepth: number): Promise<string[]> => {
     const paths: string[] = [];
     for (const path of names.map((name) => `${folder.replace(/\/$/, '')}/${name}`)) {
-      const childNames = levels > 0 ? await namesIn(path).catch(ignoreCode('notFound')) : undefined;
-      if (childNames !== undefined && levels === 1) throw new KubectlError(`${path} is nested too deeply`);
-      paths.push(...(childNames === undefined ? [path] : await pathsIn(path, childNames, levels - 1)));
+      const childNames = remainingDepth > 0 ? await listNames(path).catch(ignoreCode('notFound')) : undefined;
+      if (childNames !== undefined && remainingDepth === 1) throw new KubectlError(`${path} is nested too deeply`);
+      paths.push(...(childNames === undefined ? [path] : await pathsIn(path, childNames, remainingDepth - 1)));
     }
     return paths;
   };
   return async (rootPath, namePattern, isRecursive) => {
     let path = rootPath;
     try {
-      const names = await namesIn(rootPath);
+      const names = await listNames(rootPath);
       if (names === undefined) return [await readFile(rootPath)];
       const files: UserFile[] = [];
       const paths = await pathsIn(rootPath, names, isRecursive ? depthMax : 0);

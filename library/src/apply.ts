@@ -19,7 +19,7 @@ export interface ApplyTools {
   /** Resolves when the condition is true. Rejects after the cluster's time limit. */
   readonly until: (description: string, condition: () => Promise<boolean>) => Promise<void>;
   /** Whether a controller creates the default service account of each new namespace, which pods need. */
-  readonly makesServiceAccounts: boolean;
+  readonly createsServiceAccounts: boolean;
 }
 
 /**
@@ -39,13 +39,13 @@ export async function applyAll(tools: ApplyTools, objects: readonly SourcedObjec
 }
 
 async function applyObject(tools: ApplyTools, object: KubeObject): Promise<void> {
-  const { client, until, makesServiceAccounts } = tools;
-  const kind = await kindOf(client, object);
+  const { client, until, createsServiceAccounts } = tools;
+  const kind = await resolveKind(client, object);
   const { name, namespace = 'default' } = object.metadata;
   const objectKey = { name, namespace: kind.namespaced ? namespace : undefined };
   await applyManifest(client.for(kind), objectKey, object, { fieldManager });
-  if (isCrd(object)) await until(`the definition ${name} is served`, () => isServed(client, name));
-  if (kind.kind === 'Namespace' && makesServiceAccounts)
+  if (isCrd(object)) await until(`the definition ${name} is served`, () => isCrdEstablished(client, name));
+  if (kind.kind === 'Namespace' && createsServiceAccounts)
     await until(`the namespace ${name} has its service account`, () => hasDefaultServiceAccount(client, name));
 }
 
@@ -53,7 +53,7 @@ async function applyObject(tools: ApplyTools, object: KubeObject): Promise<void>
  * Finds the kind of an object. Throws ApiError 404 if it is neither built in nor defined
  * by a CustomResourceDefinition.
  */
-export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
+export async function resolveKind(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const matches = (info: KindInfo) => info.group === group && info.version === version && info.kind === kind;
   const kindInfo = findKind({ group, version, kind }) ?? (await findCustomKind(client, matches));
@@ -69,7 +69,7 @@ export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): 
   });
 }
 
-async function isServed(client: Client, name: string): Promise<boolean> {
+async function isCrdEstablished(client: Client, name: string): Promise<boolean> {
   const { status } = await client.for<CustomResourceDefinition>(crdKind).get(undefined, name);
   return (
     status?.conditions?.some(

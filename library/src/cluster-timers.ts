@@ -25,16 +25,16 @@ export function createClusterTimers(real: Timers): ClusterTimers {
     activeTimers.add(tracked);
     return tracked;
   };
-  const once =
+  const untrackThenCall =
     (callback: () => void, untrack: () => void): (() => void) =>
     () => {
       untrack();
       callback();
     };
   const timers: Timers = {
-    setTimeout: (callback, delayMs) => startTimer((untrack) => real.setTimeout(once(callback, untrack), delayMs)),
+    setTimeout: (callback, delayMs) => startTimer((untrack) => real.setTimeout(untrackThenCall(callback, untrack), delayMs)),
     setInterval: (callback, periodMs) => startTimer(() => real.setInterval(callback, periodMs)),
-    setImmediate: (callback) => startTimer((untrack) => real.setImmediate(once(callback, untrack))),
+    setImmediate: (callback) => startTimer((untrack) => real.setImmediate(untrackThenCall(callback, untrack))),
     sleep: (delayMs, signal) =>
       new Promise((resolve, reject) => {
         if (signal?.aborted === true) {

@@ -250,7 +250,7 @@ async function prepare(
     startup.faultObjects = startFaultObjects(startup.world, telemetry, tools, faults);
     await startup.faultObjects.untilHandled();
   }
-  if (tools.makesServiceAccounts)
+  if (tools.createsServiceAccounts)
     await tools.until('the first service account exists', () => hasDefaultServiceAccount(tools.client, 'default'));
   await applyAll(tools, objects);
   await startup.faultObjects?.untilHandled();
@@ -260,7 +260,7 @@ function createApplyTools({ world, options }: StartupState, handler: ApiHandler)
   const user = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
   return {
     client: new Client(createInProcessTransport(world, handler, user)),
-    makesServiceAccounts: options.controllers.some((name) => name === '*' || name === 'serviceaccount'),
+    createsServiceAccounts: options.controllers.some((name) => name === '*' || name === 'serviceaccount'),
     until: (description, condition) => until(world, options, description, condition),
   };
 }

@@ -35,7 +35,7 @@ export class FaultInjector implements ClusterFaults {
   readonly #world: World;
   readonly #activeFaults = new Map<string, Promise<InjectedFault>>();
   readonly #targets: FaultTargets;
-  #injections = 0;
+  #injectionCount = 0;
 
   constructor(world: World, targets: FaultTargets) {
     this.#world = world;
@@ -45,12 +45,12 @@ export class FaultInjector implements ClusterFaults {
   async inject(faultSpec: Fault | ApiFault): Promise<InjectedFault> {
     if (this.#activeFaults.size >= desiredFaultsMax)
       throw new ClusterOptionError(`a cluster can have at most ${desiredFaultsMax} faults; heal some first`);
-    this.#injections += 1;
-    const id = `injected-${this.#injections}`;
+    this.#injectionCount += 1;
+    const id = `injected-${this.#injectionCount}`;
     try {
-      const injected = this.#activate(id, checkFault(faultSpec));
-      this.#activeFaults.set(id, injected);
-      return await injected;
+      const injection = this.#activate(id, checkFault(faultSpec));
+      this.#activeFaults.set(id, injection);
+      return await injection;
     } catch (error) {
       this.#activeFaults.delete(id);
       throw error instanceof FaultError ? new ClusterOptionError(error.message) : error;

@@ -12,7 +12,7 @@ import { NamedOptionError, PortInUseError } from './errors.js';
 import type { StartOptions } from './options.js';
 import type { ClaimSubnet } from './subnets.js';
 
-const images = fileURLToPath(new URL('../../../images', import.meta.url));
+const defaultImageDirectory = fileURLToPath(new URL('../../../images', import.meta.url));
 const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/site', import.meta.url));
 
 /**
@@ -47,7 +47,7 @@ export async function startAdaptedCluster(
       },
       released: cancelAll,
       directory,
-      imageDirectory: resolve(checkedOptions.imageDirectory ?? images),
+      imageDirectory: resolve(checkedOptions.imageDirectory ?? defaultImageDirectory),
       writeLog: (line) => void process.stderr.write(line),
       claimSubnet,
       siteDirectory,

@@ -38,17 +38,17 @@ export function readManifests(
 
 async function readSources(
   disk: Disk,
-  option: 'crds' | 'manifests',
+  optionName: 'crds' | 'manifests',
   sources: readonly (string | object)[],
   warn: Warn,
 ): Promise<SourcedObject[]> {
   const objects: SourcedObject[] = [];
   for (const source of sources) {
-    if (typeof source === 'string') objects.push(...(await readPath(disk, option, source, warn)));
+    if (typeof source === 'string') objects.push(...(await readPath(disk, optionName, source, warn)));
     else if (isKubeObject(source)) objects.push({ object: source, file: undefined });
     else
       throw new NamedOptionError(
-        option,
+        optionName,
         (name) =>
           `${name} holds an object without apiVersion, kind and metadata.name: ${JSON.stringify(source).slice(0, 80)}`,
       );
@@ -56,32 +56,32 @@ async function readSources(
   return objects;
 }
 
-async function readPath(disk: Disk, option: string, path: string, warn: Warn): Promise<SourcedObject[]> {
+async function readPath(disk: Disk, optionName: string, path: string, warn: Warn): Promise<SourcedObject[]> {
   const readSource = async (source: string) => {
     const files = await listManifestFiles(disk, source);
-    return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
+    return { files, objects: (await Promise.all(files.map((file) => readFile(disk, optionName, file)))).flat() };
   };
   try {
     const topLevelResult = await readSource(path);
     // kubebuilder's config/crd has only kustomize's files, and the CRDs are in bases/.
     const usesBases =
-      option === 'crds' && topLevelResult.objects.length === 0 && (await disk.exists(`${path}/bases`));
+      optionName === 'crds' && topLevelResult.objects.length === 0 && (await disk.exists(`${path}/bases`));
     const { files, objects } = usesBases ? await readSource(`${path}/bases`) : topLevelResult;
     if (topLevelResult.files.length + files.length === 0)
       throw new NamedOptionError(
-        option,
+        optionName,
         (name) => `${name} names the folder '${path}', which has no .yaml, .yml or .json file`,
       );
-    const expectedKind = option === 'crds' ? crdKind.kind : 'object';
+    const expectedKind = optionName === 'crds' ? crdKind.kind : 'object';
     if (objects.length === 0)
-      warn(`${option} names '${path}', which has no ${expectedKind}; subfolders are not read`);
+      warn(`${optionName} names '${path}', which has no ${expectedKind}; subfolders are not read`);
     return objects;
   } catch (error) {
     if (error instanceof UserFileError)
-      throw new NamedOptionError(option, (name) => `${name}: ${error.message}`);
+      throw new NamedOptionError(optionName, (name) => `${name}: ${error.message}`);
     if (!(error instanceof DiskError)) throw error;
     throw new NamedOptionError(
-      option,
+      optionName,
       (name) => `${name} names '${error.path}', which cannot be read: ${error.message}`,
     );
   }
@@ -101,9 +101,9 @@ async function listManifestFiles(disk: Disk, path: string): Promise<string[]> {
   }
 }
 
-async function readFile(disk: Disk, option: string, file: string): Promise<SourcedObject[]> {
+async function readFile(disk: Disk, optionName: string, file: string): Promise<SourcedObject[]> {
   const objects = parseUserFile(file, await readUserBytes(disk, file), (text) =>
-    parseManifests(text, option === 'crds' ? isCrd : undefined),
+    parseManifests(text, optionName === 'crds' ? isCrd : undefined),
   );
   return objects.map((object) => ({ object, file }));
 }

@@ -72,9 +72,9 @@ t.test(
     const { client, createFault } = await setUp(t, {});
     const crdClient = client.for<CustomResourceDefinition>(crdKind);
     t.strictSame((await crdClient.list()).items, []);
-    const older = JSON.parse(JSON.stringify(faultDefinition));
-    older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
-    await crdClient.create(older);
+    const olderCrd = JSON.parse(JSON.stringify(faultDefinition));
+    olderCrd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
+    await crdClient.create(olderCrd);
     const engine = new EmbeddedEngine(world, async () => ({
       hits: 0,
       warnings: [],

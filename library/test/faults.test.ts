@@ -61,8 +61,8 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     ];
     for (const [fault, message] of invalidFaults)
       await t.rejects(cluster.inject(fault), { name: 'ClusterOptionError', message });
-    const misspelled = await cluster.inject({ ...selection, effect: 'loseAnswer', resource: 'secret' });
-    t.match(misspelled.warnings, [/^secret is no built-in or custom resource/]);
+    const misspelledFault = await cluster.inject({ ...selection, effect: 'loseAnswer', resource: 'secret' });
+    t.match(misspelledFault.warnings, [/^secret is no built-in or custom resource/]);
   });
 
   await t.test('network faults affect traffic between pods through a Service', (t) =>

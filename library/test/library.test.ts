@@ -61,7 +61,7 @@ async function eventually<T>(description: string, check: () => Promise<T | undef
   throw new Error(`never: ${description}`);
 }
 
-const items = (body: unknown): unknown[] => {
+const itemsOf = (body: unknown): unknown[] => {
   const result = propertiesOf(body).items;
   return Array.isArray(result) ? result : [];
 };
@@ -95,7 +95,7 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
     201,
   );
   await eventually('two pods', async () =>
-    items((await callApi(cluster, 'GET', podsPath)).body).length === 2 ? true : undefined,
+    itemsOf((await callApi(cluster, 'GET', podsPath)).body).length === 2 ? true : undefined,
   );
   // stop() must close this watch. The watch's body is several JSON objects, so a cleanly closed response
   // fails in JSON.parse with a SyntaxError.
@@ -135,8 +135,8 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   await cluster.stop();
   t.ok(bytesWhileRunning > 20_000_000, `${bytesWhileRunning} bytes while it ran`);
   // Sockets release their last buffers a few event loop iterations later.
-  const isFree = async () => ((await usedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined);
-  t.ok(await eventually('the memory of the cluster is freed', isFree));
+  const isMemoryFreed = async () => ((await usedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined);
+  t.ok(await eventually('the memory of the cluster is freed', isMemoryFreed));
   t.match(cluster.url, /^https:/);
 });
 
@@ -150,7 +150,7 @@ t.test('many embedded clusters are independent', async (t) => {
   }
   for (const cluster of clusters)
     t.equal(
-      items((await callApi(cluster, 'GET', '/api/v1/namespaces')).body).length,
+      itemsOf((await callApi(cluster, 'GET', '/api/v1/namespaces')).body).length,
       5,
       'the four default namespaces and the one created above',
     );
@@ -167,18 +167,18 @@ t.test('many embedded clusters are independent', async (t) => {
 t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', async (t) => {
   const cluster = await startCluster({ controllers: false, scheduler: false });
   t.teardown(() => cluster.stop());
-  const jane = await cluster.kubeconfigFor({ user: 'jane: x', groups: ['devs'] });
-  t.equal((await callApi(cluster, 'GET', podsPath, undefined, jane)).code, 403);
+  const janeKubeconfig = await cluster.kubeconfigFor({ user: 'jane: x', groups: ['devs'] });
+  t.equal((await callApi(cluster, 'GET', podsPath, undefined, janeKubeconfig)).code, 403);
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
   const subjects = [{ kind: 'Group', name: 'devs', apiGroup: 'rbac.authorization.k8s.io' }];
   const rbac = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
   await callApi(cluster, 'POST', rbac, { metadata: { name: 'devs' }, roleRef, subjects });
   await eventually('jane may read', async () =>
-    (await callApi(cluster, 'GET', podsPath, undefined, jane)).code === 200 ? true : undefined,
+    (await callApi(cluster, 'GET', podsPath, undefined, janeKubeconfig)).code === 200 ? true : undefined,
   );
-  t.equal((await callApi(cluster, 'DELETE', `${podsPath}/x`, undefined, jane)).code, 403);
+  t.equal((await callApi(cluster, 'DELETE', `${podsPath}/x`, undefined, janeKubeconfig)).code, 403);
   const self = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-  t.match((await callApi(cluster, 'POST', self, {}, jane)).body, {
+  t.match((await callApi(cluster, 'POST', self, {}, janeKubeconfig)).body, {
     status: { userInfo: { username: 'jane: x' } },
   });
   await t.rejects(cluster.kubeconfigFor({ user: '' }), ClusterOptionError);
@@ -189,7 +189,7 @@ t.test('without the Deployment controller, a Deployment gets no ReplicaSet', asy
   const cluster = await startCluster({ controllers: ['replicaset'], scheduler: false });
   t.teardown(() => cluster.stop());
   await callApi(cluster, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment);
-  t.strictSame(items((await callApi(cluster, 'GET', '/apis/apps/v1/replicasets')).body), []);
+  t.strictSame(itemsOf((await callApi(cluster, 'GET', '/apis/apps/v1/replicasets')).body), []);
 });
 
 t.test('a node runs pods; stop() kills their processes', async (t) => {

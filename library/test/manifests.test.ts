@@ -181,8 +181,8 @@ t.test('keys without a value and wrong types are handled as in `kubectl apply`',
   const stored = await KubernetesObjectApi.makeApiClient(config).read(object);
   t.strictSame(propertiesOf(stored).spec, { owner: null, labels: { d: 'e' }, ports: [{}] });
 
-  const mistyped = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { port: 80 } };
-  await t.rejects(startCluster({ ...withoutScheduler, manifests: [mistyped] }), {
+  const mistypedConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { port: 80 } };
+  await t.rejects(startCluster({ ...withoutScheduler, manifests: [mistypedConfigMap] }), {
     code: 400,
     reason: 'BadRequest',
     message: /\.data\.port: expected string/,

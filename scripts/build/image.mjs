@@ -7,8 +7,8 @@ import { promisify } from 'node:util';
 import { root } from '../prepare.mjs';
 import { importSource } from './sources.mjs';
 
-const [out] = process.argv.slice(2);
-if (out === undefined) {
+const [outputFolder] = process.argv.slice(2);
+if (outputFolder === undefined) {
   console.error('usage: node scripts/build/image.mjs OUT');
   process.exit(2);
 }
@@ -35,9 +35,9 @@ await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
 const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
 for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);
 for (const path of packagesOf(nativePackage))
-  cpSync(join(root, path), join(out, path), { recursive: true, filter: (source) => !unused.test(source) });
+  cpSync(join(root, path), join(outputFolder, path), { recursive: true, filter: (source) => !unused.test(source) });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
-writeFileSync(join(out, 'start'), containerStart(), { mode: 0o755 });
+writeFileSync(join(outputFolder, 'start'), containerStart(), { mode: 0o755 });
 
 /**
  * Runs a program once to create its V8 code cache. Otherwise each new container would compile its whole
@@ -52,7 +52,7 @@ function writeCodeCache(name) {
  * or from a zip file may have CRLF, which shells do not read, and may lack file modes.
  */
 function copyToOutput(path) {
-  const target = join(out, path);
+  const target = join(outputFolder, path);
   cpSync(join(root, path), target);
   const text = readFileSync(target, 'latin1');
   const isScript = path.endsWith('.sh') || text.startsWith('#!');
@@ -66,15 +66,15 @@ function copyToOutput(path) {
  */
 function matchFiles(patterns) {
   const matches = (path, pattern) => new RegExp(`^${globToRegExpSource(pattern)}(/|$)`).test(path);
-  const included = patterns.filter((pattern) => !pattern.startsWith('!'));
+  const includePatterns = patterns.filter((pattern) => !pattern.startsWith('!'));
   const excludePatterns = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
-  const folders = new Set(included.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
+  const folders = new Set(includePatterns.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
   return [...folders]
     .flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
     )
     .filter((path) => statSync(join(root, path)).isFile())
-    .filter((path) => included.some((pattern) => matches(path, pattern)))
+    .filter((path) => includePatterns.some((pattern) => matches(path, pattern)))
     .filter((path) => !excludePatterns.some((pattern) => matches(path, pattern)));
 }
 

@@ -28,9 +28,9 @@ function hashInputs(modules) {
   return hash.digest('hex');
 }
 
-/** `ids` are the bundler's module IDs. Virtual modules are left out. */
-export function recordInputs(recordPath, ids) {
-  const paths = [...ids].filter(isAbsolute).map((id) => relative(root, id.replace(/\?.*/, '')));
+/** `moduleIds` are the bundler's module IDs. Virtual modules are left out. */
+export function recordInputs(recordPath, moduleIds) {
+  const paths = [...moduleIds].filter(isAbsolute).map((id) => relative(root, id.replace(/\?.*/, '')));
   const modules = [...new Set(paths)].sort();
   writeFileSync(recordPath, JSON.stringify({ hash: hashInputs(modules), modules }));
 }
@@ -45,12 +45,12 @@ export function inputsAreUnchanged(recordPath) {
   return hashInputs(modules) === hash;
 }
 
-/** A plugin that adds the ID of every module to the set `ids`. */
-export function collectInputs(ids) {
+/** A plugin that adds the ID of every module to the set `moduleIds`. */
+export function collectInputs(moduleIds) {
   return {
     name: 'collect-inputs',
     buildEnd() {
-      for (const id of this.getModuleIds()) ids.add(id);
+      for (const id of this.getModuleIds()) moduleIds.add(id);
     },
   };
 }

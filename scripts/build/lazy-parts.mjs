@@ -5,13 +5,13 @@
 import { parseSync } from 'rolldown/utils';
 import { readWithoutTypes } from './sources.mjs';
 
-const original = '?original';
+const originalSuffix = '?original';
 
 /**
  * The code that loads parts at run time. `kubelab site` adds a build ID to each file name: `worker-BUILD.js`
  * loads `part-NAME-BUILD.js`.
  */
-const loader = String.raw`
+const loaderSource = String.raw`
 self.parts = {};
 const loaded = {};
 self.atOnce = (value) => ({ value, then: (next) => atOnce(next(value)) });
@@ -33,7 +33,7 @@ export function lazyParts(paths) {
     name: 'lazy-parts',
     resolveId: { filter: { id: /\?original$/ }, handler: (id) => id },
     load(id) {
-      if (id.endsWith(original)) return readWithoutTypes(id.slice(0, -original.length));
+      if (id.endsWith(originalSuffix)) return readWithoutTypes(id.slice(0, -originalSuffix.length));
       return paths.includes(id) ? proxyOf(id) : null;
     },
     buildEnd(error) {
@@ -45,7 +45,7 @@ export function lazyParts(paths) {
       const body = code.replaceAll('loadPart(Promise.resolve()', '(atOnce()');
       if (body.includes('loadPart(')) throw new Error(`${fileName} imports a part in an unknown way`);
       const partSource = `self.parts['./${fileName}'] = (exports, require) => {${body}\n};`;
-      return `'use strict';${isEntry ? `{${loader}${partSource}load('./${fileName}');}` : partSource}`;
+      return `'use strict';${isEntry ? `{${loaderSource}${partSource}load('./${fileName}');}` : partSource}`;
     },
   };
 }
@@ -60,6 +60,6 @@ function proxyOf(path) {
       const { name } = declaration.id;
       return `export function ${name}(...args) { return part().${name}(...args); }`;
     });
-  const importSpecifier = JSON.stringify(path + original);
+  const importSpecifier = JSON.stringify(path + originalSuffix);
   return [`function part() { return loadPart(import(${importSpecifier})).value; }`, ...stubs].join('\n');
 }

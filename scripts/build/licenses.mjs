@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
 
-const installed = join(root, 'node_modules');
+const nodeModules = join(root, 'node_modules');
 export const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
 
@@ -11,10 +11,10 @@ const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
  * Returns the licence texts of the packages to which `modules` belong. Each module is a path, or `\0vite/...`
  * for modules of the bundler. Throws if a package has no licence text.
  */
-export function licensesOf(modules) {
+export function collectLicenses(modules) {
   const packages = [...new Set(modules.flatMap(packageOf))].map(readPackageLicense);
-  const ids = new Map(packages.map((packageInfo) => [`${packageInfo.name} ${packageInfo.version}`, packageInfo]));
-  const sections = [...ids]
+  const packagesById = new Map(packages.map((packageInfo) => [`${packageInfo.name} ${packageInfo.version}`, packageInfo]));
+  const sections = [...packagesById]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([id, packageInfo]) => formatSection(id, packageInfo));
   return `This program contains the following packages.\n\n${sections.join('\n')}`;
@@ -22,7 +22,7 @@ export function licensesOf(modules) {
 
 function packageOf(module) {
   const [, bundler] = /^\0(vite|rolldown)\//.exec(module) ?? [];
-  if (bundler !== undefined) return [join(installed, bundler)];
+  if (bundler !== undefined) return [join(nodeModules, bundler)];
   const [, folder] = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(module) ?? [];
   return folder === undefined ? [] : [folder];
 }

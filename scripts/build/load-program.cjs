@@ -71,7 +71,7 @@ const { crc32 } = require('node:zlib');
  * collections in an idle process (idle-collection.adapter.ts) remove them. A process that exits earlier, as
  * with `--help`, saves a provisional cache. The next long-running process replaces that cache.
  */
-const keepAfterMs = 10_000;
+const saveCacheAfterMs = 10_000;
 
 /**
  * V8 checks only the length of compiled code. Damaged code, for example after a power failure, or code for
@@ -93,7 +93,7 @@ function readIfWhole(path) {
 }
 
 /** Several processes may write the same file, so it is replaced as a whole. */
-function keep(script, path, { provisional }) {
+function saveCodeCache(script, path, { provisional }) {
   const temporary = `${path}.${process.pid}`;
   try {
     accessSync(dirname(path), modes.W_OK);
@@ -111,7 +111,7 @@ function keep(script, path, { provisional }) {
 /** Functions that save the code cache of files that have none yet. */
 const exitCallbacks = new Set();
 process.once('exit', () => {
-  for (const keepCode of exitCallbacks) keepCode();
+  for (const saveCache of exitCallbacks) saveCache();
 });
 
 /** `text` is the content of the file at `path`. */
@@ -126,13 +126,13 @@ function compileWithCache(path, text) {
   };
   const script = withDefaultFlags(() => new Script(source, options));
   const isMissing = codeCache === undefined || script.cachedDataRejected === true;
-  const keepProvisional = () => keep(script, cachePath, { provisional: true });
-  if (isMissing) exitCallbacks.add(keepProvisional);
+  const saveProvisional = () => saveCodeCache(script, cachePath, { provisional: true });
+  if (isMissing) exitCallbacks.add(saveProvisional);
   if (isMissing || codeCache.provisional)
     setTimeout(() => {
-      exitCallbacks.delete(keepProvisional);
-      keep(script, cachePath, { provisional: false });
-    }, keepAfterMs).unref();
+      exitCallbacks.delete(saveProvisional);
+      saveCodeCache(script, cachePath, { provisional: false });
+    }, saveCacheAfterMs).unref();
   return script;
 }
 
@@ -142,7 +142,7 @@ function compileWithCache(path, text) {
  */
 const programParts = new Map();
 
-function load(module, path, pathOrDescriptor) {
+function loadPart(module, path, pathOrDescriptor) {
   programParts.set(path, { module });
   const text = readFileSync(pathOrDescriptor, 'latin1'); // The build escapes all other characters.
   const moduleWrapper = compileWithCache(path, text).runInThisContext();
@@ -151,7 +151,7 @@ function load(module, path, pathOrDescriptor) {
     const partPath = join(dirname(path), name);
     const part = name.startsWith('./') ? programParts.get(partPath) : undefined;
     if (part === undefined) return defaultRequire(name);
-    if (part.module === undefined) load({ exports: {} }, partPath, part.descriptor);
+    if (part.module === undefined) loadPart({ exports: {} }, partPath, part.descriptor);
     return programParts.get(partPath).module.exports;
   };
   if (pathOrDescriptor !== path) closeSync(pathOrDescriptor);
@@ -165,13 +165,13 @@ function load(module, path, pathOrDescriptor) {
   );
 }
 
-const loadOther = require.extensions['.js'];
+const defaultLoader = require.extensions['.js'];
 
 require.extensions['.cjs'] = (module, path) => {
   // Files outside dist use the default loader: they may contain non-Latin-1 text, and no cache should be
   // written into their folders.
-  if (!path.startsWith(__dirname + sep)) return loadOther(module, path);
+  if (!path.startsWith(__dirname + sep)) return defaultLoader(module, path);
   for (const siblingPath of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
     if (siblingPath.endsWith('.cjs') && siblingPath !== path) programParts.set(siblingPath, { descriptor: openSync(siblingPath, 'r') });
-  load(module, path, path);
+  loadPart(module, path, path);
 };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { root } from '../prepare.mjs';
 import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from './inputs.mjs';
-import { licensesFile, licensesOf } from './licenses.mjs';
+import { licensesFile, collectLicenses } from './licenses.mjs';
 import { workspaceSources } from './sources.mjs';
 
 const dashboardFolder = join(root, 'services/dashboard');
@@ -37,7 +37,7 @@ async function buildDashboard() {
     configLoader: 'native',
     plugins: [workspaceSources, collectInputs(inputs)],
   });
-  writeFileSync(join(site, licensesFile), licensesOf(output.flatMap(({ moduleIds = [] }) => moduleIds)));
+  writeFileSync(join(site, licensesFile), collectLicenses(output.flatMap(({ moduleIds = [] }) => moduleIds)));
   for (const path of listFiles(site).filter((file) => !file.endsWith('.woff2'))) {
     const bytes = readFileSync(path);
     // Higher qualities cost seconds of each first start, and the dashboard is usually served over loopback.

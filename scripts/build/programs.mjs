@@ -17,13 +17,13 @@ import { decode } from '@jridgewell/sourcemap-codec';
 import { rolldown } from 'rolldown';
 import { root } from '../prepare.mjs';
 import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from './inputs.mjs';
-import { licensesFile, licensesOf } from './licenses.mjs';
+import { licensesFile, collectLicenses } from './licenses.mjs';
 import { compiledPath, importSource, sourcePath, typescript, workspaceSources } from './sources.mjs';
 
 const { componentKinds, descriptions } = await importSource('packages/topology/src/index.ts');
-const output = join(root, 'dist');
+const outputFolder = join(root, 'dist');
 const stacks = join(root, 'scripts/build/stacks.mjs');
-const loader = 'load-program.cjs';
+const loaderFile = 'load-program.cjs';
 
 const programs = {
   ...Object.fromEntries(descriptions.map(({ kind, main }) => [kind, main])),
@@ -61,12 +61,12 @@ const withLimitedInlining = ['apiserver', 'etcd-raft'];
  * Returns the source of `dist/NAME.mjs`, which loads a CommonJS bundle. The library skips load-program.cjs,
  * because that loader would change how the user's process loads modules.
  */
-function loadingModule({ name, fileName, exports }) {
-  const load = `require('./${fileName}');`;
+function wrapperModuleSource({ name, fileName, exports }) {
+  const requireStatement = `require('./${fileName}');`;
   const body =
     name === 'library'
-      ? [`export const { ${exports.join(', ')} } = ${load}`]
-      : [`require('./${loader}')${withLimitedInlining.includes(name) ? '.limitInlining()' : ''};`, load];
+      ? [`export const { ${exports.join(', ')} } = ${requireStatement}`]
+      : [`require('./${loaderFile}')${withLimitedInlining.includes(name) ? '.limitInlining()' : ''};`, requireStatement];
   const preamble = [
     "import { createRequire } from 'node:module';",
     'const require = createRequire(import.meta.url);',
@@ -100,7 +100,7 @@ const rootMark = 'project-root:';
  * A plugin that rewrites `import.meta.url`, so that relative paths still work in a bundle and child programs
  * start from their bundles. Line numbers do not change.
  */
-const modulePaths = {
+const modulePathsPlugin = {
   name: 'module-paths',
   transform: {
     filter: { id: /\.ts$/, code: 'import.meta.url' },
@@ -118,7 +118,7 @@ const modulePaths = {
   },
   renderChunk: (code, { fileName }) => ({
     code: code
-      .replaceAll(rootMark, `${relative(dirname(join(output, fileName)), root)}/`)
+      .replaceAll(rootMark, `${relative(dirname(join(outputFolder, fileName)), root)}/`)
       .replaceAll(/[–’“”]/g, (character) => typographic[character]),
     map: null,
   }),
@@ -128,8 +128,8 @@ const modulePaths = {
  * The source file and line of each bundled line, as two numbers (0, 0: none). Stack traces need no more of a
  * source map, and this is faster to read. A chunk that only re-exports has no map.
  */
-function linesOf(fileName) {
-  const path = join(output, `${fileName}.map`);
+function buildLineTable(fileName) {
+  const path = join(outputFolder, `${fileName}.map`);
   if (!existsSync(path)) return { files: [], lines: [] };
   const { sources, mappings } = JSON.parse(readFileSync(path, 'utf8'));
   const lines = [];
@@ -145,7 +145,7 @@ function linesOf(fileName) {
  * V8 keeps a program's text in memory, with one byte per character, or two if any character is not in
  * Latin-1. So such characters are escaped, except in licences, which must not change.
  */
-const latin1 = { charset: 'ascii', comments: { legal: true, annotation: false, jsdoc: false } };
+const latin1Options = { charset: 'ascii', comments: { legal: true, annotation: false, jsdoc: false } };
 const typographic = { '–': '-', '’': "'", '“': '"', '”': '"' };
 
 function assertLatin1(fileName, code) {
@@ -158,7 +158,7 @@ function assertLatin1(fileName, code) {
 
 async function build(name) {
   const isCommonJs = commonJsBundles.has(name);
-  const loaded = new Set();
+  const moduleIds = new Set();
   const bundle = await rolldown({
     input: programsIn(name),
     platform: 'node',
@@ -166,12 +166,12 @@ async function build(name) {
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
-    plugins: [...programsIn(name).map(entryPlugin), workspaceSources, modulePaths, collectInputs(loaded)],
+    plugins: [...programsIn(name).map(entryPlugin), workspaceSources, modulePathsPlugin, collectInputs(moduleIds)],
     // Only entry modules have side effects, so other unused modules can be left out.
     treeshake: { moduleSideEffects: [{ test: /(?<!main)\.ts$/, sideEffects: false }] },
   });
   const { output: files } = await bundle.write({
-    dir: output,
+    dir: outputFolder,
     sourcemap: true,
     sourcemapExcludeSources: true,
     ...(isCommonJs
@@ -179,16 +179,16 @@ async function build(name) {
       : { entryFileNames: '[name].mjs' }),
     // Chunks are loaded on demand.
     chunkFileNames: `${name}/[name]-[hash].${isCommonJs ? 'cjs' : 'mjs'}`,
-    ...latin1,
+    ...latin1Options,
   });
   await bundle.close();
   for (const file of files) {
     if (file.type !== 'chunk') continue;
     assertLatin1(file.fileName, file.code);
-    writeFileSync(join(output, `${file.fileName}.lines`), JSON.stringify(linesOf(file.fileName)));
-    if (isCommonJs && file.isEntry) writeFileSync(join(output, `${file.name}.mjs`), loadingModule(file));
+    writeFileSync(join(outputFolder, `${file.fileName}.lines`), JSON.stringify(buildLineTable(file.fileName)));
+    if (isCommonJs && file.isEntry) writeFileSync(join(outputFolder, `${file.name}.mjs`), wrapperModuleSource(file));
   }
-  recordInputs(modulesFile(name), loaded);
+  recordInputs(modulesFile(name), moduleIds);
 }
 
 /** Rolldown uses several threads for each bundle. More bundles at once double its memory, and gain no time. */
@@ -203,11 +203,11 @@ async function buildAll(bundleNames) {
 }
 
 function modulesFile(name) {
-  return join(output, `${name}.modules`);
+  return join(outputFolder, `${name}.modules`);
 }
 
 function isUpToDate(bundle) {
-  const hasOutputs = programsIn(bundle).every((name) => existsSync(join(output, `${name}.mjs`)));
+  const hasOutputs = programsIn(bundle).every((name) => existsSync(join(outputFolder, `${name}.mjs`)));
   return hasOutputs && inputsAreUnchanged(modulesFile(bundle));
 }
 
@@ -225,16 +225,16 @@ function copyDescriptions() {
 }
 
 copyDescriptions();
-mkdirSync(output, { recursive: true });
-const expectedNames = new Set([...Object.keys(programs), loader.split('.')[0]]);
-for (const file of readdirSync(output))
-  if (!expectedNames.has(file.split('.')[0])) rmSync(join(output, file), { recursive: true, force: true });
-copyFileSync(join(root, 'scripts/build', loader), join(output, loader));
+mkdirSync(outputFolder, { recursive: true });
+const expectedNames = new Set([...Object.keys(programs), loaderFile.split('.')[0]]);
+for (const file of readdirSync(outputFolder))
+  if (!expectedNames.has(file.split('.')[0])) rmSync(join(outputFolder, file), { recursive: true, force: true });
+copyFileSync(join(root, 'scripts/build', loaderFile), join(outputFolder, loaderFile));
 const stale = bundles.filter((name) => !isUpToDate(name));
 for (const name of stale.flatMap(programsIn)) {
   for (const file of [`${name}.modules`, name, `${name}.mjs.lines`, `${name}.mjs.map`])
-    rmSync(join(output, file), { recursive: true, force: true });
+    rmSync(join(outputFolder, file), { recursive: true, force: true });
 }
 await buildAll(stale);
 const bundledModules = bundles.flatMap((name) => recordedInputs(modulesFile(name)));
-writeFileSync(join(output, licensesFile), licensesOf(bundledModules));
+writeFileSync(join(outputFolder, licensesFile), collectLicenses(bundledModules));

@@ -8,12 +8,12 @@ import { rolldown } from 'rolldown';
 import { parseSync } from 'rolldown/utils';
 import { root } from '../prepare.mjs';
 import { lazyParts } from './lazy-parts.mjs';
-import { licensesFile, licensesOf } from './licenses.mjs';
+import { licensesFile, collectLicenses } from './licenses.mjs';
 import { readWithoutTypes, typescript, workspaceSources } from './sources.mjs';
 
 const outputFolder = join(root, 'tab/dist/worker');
 const substituteOf = (name) => join(root, `tab/src/substitutes/${name}.ts`);
-const jqBinary = /jq-binary\.adapter\.ts$/;
+const jqBinaryPattern = /jq-binary\.adapter\.ts$/;
 const stubPrefix = '\0stand-in:';
 const unloaded = 'unloaded';
 /** Packages that need Node.js. */
@@ -66,9 +66,9 @@ const substitutes = {
       "Promise.reject(new Error('this is not available in a browser tab'))",
     ),
   load: {
-    filter: { id: [/stand-in:/, jqBinary, ...unusedModules] },
+    filter: { id: [/stand-in:/, jqBinaryPattern, ...unusedModules] },
     handler(id) {
-      if (jqBinary.test(id)) {
+      if (jqBinaryPattern.test(id)) {
         const bytes = readFileSync(createRequire(id).resolve('jq-wasm/jq.wasm'), 'base64');
         return `export const jqBinary = () => Uint8Array.from(atob('${bytes}'), (byte) => byte.charCodeAt(0));`;
       }
@@ -87,12 +87,12 @@ function exportedNames(path) {
 
 async function stubModuleFor(name) {
   const path = substituteOf(name);
-  const implemented = existsSync(path) ? exportedNames(path) : [];
+  const implementedNames = existsSync(path) ? exportedNames(path) : [];
   const missingNames = Object.keys(await import(name)).filter(
-    (key) => /^\w+$/.test(key) && !implemented.includes(key),
+    (key) => /^\w+$/.test(key) && !implementedNames.includes(key),
   );
   const reexports =
-    implemented.length === 0 ? '' : `export { ${implemented.join(', ')} } from ${JSON.stringify(path)};`;
+    implementedNames.length === 0 ? '' : `export { ${implementedNames.join(', ')} } from ${JSON.stringify(path)};`;
   return reexports + throwingStubs(missingNames, `${name}.`);
 }
 
@@ -157,7 +157,7 @@ const modules = output
   .filter(([, { renderedLength }]) => renderedLength > 0);
 writeFileSync(
   join(outputFolder, licensesFile),
-  licensesOf([re2js, ...modules.map(([id]) => id)]) + readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
+  collectLicenses([re2js, ...modules.map(([id]) => id)]) + readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
 );
 const descriptionsFolder = join(root, 'packages/api/dist/src/descriptions');
 const require = createRequire(join(descriptionsFolder, 'texts.js'));

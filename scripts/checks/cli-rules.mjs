@@ -37,8 +37,8 @@ function buildFeatureGraph(sources) {
   for (const [path, text] of sources) {
     const feature = featureOf(path);
     if (feature === undefined) continue;
-    const imported = importsOf(path, text, sources).flatMap((target) => featureOf(target) ?? []);
-    imports.set(feature, [...(imports.get(feature) ?? []), ...imported]);
+    const importedFeatures = importsOf(path, text, sources).flatMap((target) => featureOf(target) ?? []);
+    imports.set(feature, [...(imports.get(feature) ?? []), ...importedFeatures]);
   }
   return imports;
 }

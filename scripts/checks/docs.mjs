@@ -6,8 +6,8 @@ import { textFiles } from './text-files.mjs';
 
 const manualIndex = 'docs/README.md';
 /** The pages that the manual's index must list. The course and the design decisions have separate indexes. */
-const indexedPage = /^docs\/(?!README|course\/|design\/decisions\/).*\.md$/;
-const link = /(?:\]\(|\bsrc(?:set)?=")(?!https?:)([^)#"\s]*)#?([^)"\s]*)[)"]/g;
+const indexedPagePattern = /^docs\/(?!README|course\/|design\/decisions\/).*\.md$/;
+const linkPattern = /(?:\]\(|\bsrc(?:set)?=")(?!https?:)([^)#"\s]*)#?([^)"\s]*)[)"]/g;
 /** A page's path in a message, a comment or plain text. URLs and Markdown links do not match. */
 const pagePath =
   /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|bench|cli|e2e|examples|packages|scripts|services|sim)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
@@ -20,15 +20,15 @@ export function* findDocViolations(root) {
     const problems = [...findBrokenReferences(root, path, text), ...unknownNames({ root, files }, path, text)];
     for (const [index, problem] of problems) yield [path, text.slice(0, index).split('\n').length, problem];
   }
-  const listed = linksOf(manualIndex, readFileSync(join(root, manualIndex), 'utf8')).map(
+  const indexedPages = linksOf(manualIndex, readFileSync(join(root, manualIndex), 'utf8')).map(
     ({ target }) => target,
   );
   for (const path of files)
-    if (indexedPage.test(path) && !listed.includes(path)) yield [path, 1, `is not listed in ${manualIndex}`];
+    if (indexedPagePattern.test(path) && !indexedPages.includes(path)) yield [path, 1, `is not listed in ${manualIndex}`];
 }
 
 function linksOf(page, text) {
-  return [...text.matchAll(link)].map(({ 1: target, 2: anchor, index }) => ({
+  return [...text.matchAll(linkPattern)].map(({ 1: target, 2: anchor, index }) => ({
     target: target === '' ? page : join(dirname(page), target),
     anchor,
     index,
@@ -70,11 +70,11 @@ function findMentionedMembers(text) {
   const proseMentions = [...text.matchAll(/`([\w.#]+)`\s+in\s+`([\w./-]+\.tsx?)`/g)].map(
     ({ 1: member, 2: path, index }) => ({ member, path, index }),
   );
-  const inTables = [...text.matchAll(/`([\w./-]+\.tsx?)` (`#?\w+`(?:, `#?\w+`)*)/g)].flatMap(
+  const tableMentions = [...text.matchAll(/`([\w./-]+\.tsx?)` (`#?\w+`(?:, `#?\w+`)*)/g)].flatMap(
     ({ 1: path, 2: members, index }) =>
       [...members.matchAll(/#?\w+/g)].map(([member]) => ({ member, path, index })),
   );
-  return [...proseMentions, ...inTables];
+  return [...proseMentions, ...tableMentions];
 }
 
 /** Whether the file defines the name. A file that only imports or calls it would lead readers astray. */

@@ -13,7 +13,7 @@ const rules = [
 ];
 
 /** Returns `[path, line, message]` for the files below `root`. */
-export function npxViolations(root) {
+export function findNpxViolations(root) {
   return textFiles(root).flatMap((path) => {
     const text = readFileSync(join(root, path), 'utf8');
     return rules.flatMap(([pattern, message]) =>

@@ -8,8 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { findCliViolations } from './cli-rules.mjs';
 import { findDocViolations } from './docs.mjs';
 import { emptyPatternLines } from './empty-patterns.mjs';
-import { importCycles } from './import-circles.mjs';
-import { npxViolations } from './npx-downloads.mjs';
+import { findImportCycles } from './import-circles.mjs';
+import { findNpxViolations } from './npx-downloads.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const fileLinesMax = 500;
@@ -117,9 +117,9 @@ for (const workspace of [...nestedWorkspaces, ...topWorkspaces]) {
   if (!existsSync(join(root, workspace, 'package.json'))) continue;
   checkWorkspace(workspace);
 }
-for (const violation of [...findCliViolations(sources), ...npxViolations(root), ...findDocViolations(root)])
+for (const violation of [...findCliViolations(sources), ...findNpxViolations(root), ...findDocViolations(root)])
   report(...violation);
-for (const cycle of importCycles(sources))
+for (const cycle of findImportCycles(sources))
   report(
     cycle[0],
     1,
@@ -169,9 +169,9 @@ function mayBypassWorld(workspace, name) {
 function checkDirectIo(name, lines) {
   lines.forEach((line, index) => {
     if (isComment(line) || line.includes("from './")) return;
-    for (const [pattern, resource, instead] of directIoPatterns) {
+    for (const [pattern, resource, replacement] of directIoPatterns) {
       if (pattern.test(line))
-        report(name, index + 1, `reaches ${resource} around the World; use ${instead} (or an *.adapter.ts)`);
+        report(name, index + 1, `reaches ${resource} around the World; use ${replacement} (or an *.adapter.ts)`);
     }
   });
 }
@@ -180,12 +180,12 @@ function checkImports(workspace, name, lines) {
   lines.forEach((line, index) => {
     const target = /(?:from |import\()'(?:@kubelab\/([\w-]+)|(kubelab))/.exec(line);
     if (target === null) return;
-    const imported = target[2] === undefined ? workspaceOf(target[1]) : 'library';
-    if (imported === workspace || name.includes('/test/')) return;
+    const importedWorkspace = target[2] === undefined ? workspaceOf(target[1]) : 'library';
+    if (importedWorkspace === workspace || name.includes('/test/')) return;
     const importerRank = rank(workspace);
-    const importedRank = rank(imported);
+    const importedRank = rank(importedWorkspace);
     if (importedRank < importerRank) return;
-    report(name, index + 1, `imports ${imported}: imports go down only (docs/architecture.md)`);
+    report(name, index + 1, `imports ${importedWorkspace}: imports go down only (docs/architecture.md)`);
   });
 }
 

@@ -3,7 +3,7 @@
 import { goKinds } from './go-reflection.mjs';
 
 /** Returns `field=type` for the fields whose type is a named string or map, or a list of named strings. */
-function namedTypes(struct, fields) {
+function namedTypeEntries(struct, fields) {
   return struct
     .filter(({ json, typeName }) => json && typeName.includes('.'))
     .filter(({ json }) =>
@@ -16,19 +16,19 @@ function namedTypes(struct, fields) {
  * The prefix that encodes a field's zero value in the generated table: false, an empty string or a struct.
  */
 const zeroMarks = { [goKinds.bool]: '!', [goKinds.string]: '"', [goKinds.struct]: '+' };
-const nullable = [goKinds.interface, goKinds.map, goKinds.pointer, goKinds.slice];
+const nullableKinds = [goKinds.interface, goKinds.map, goKinds.pointer, goKinds.slice];
 
 /** Returns the fields of the internal struct that belongs to a type. */
-function internalFields(structs, name) {
-  const internal = structs.get(name.replace(/^io\.k8s\.api\.(\w+)\.v\d\./, 'io.k8s.kubernetes.pkg.apis.$1.'));
-  if (internal === undefined) return [];
+function internalFieldEntries(structs, name) {
+  const internalStruct = structs.get(name.replace(/^io\.k8s\.api\.(\w+)\.v\d\./, 'io.k8s.kubernetes.pkg.apis.$1.'));
+  if (internalStruct === undefined) return [];
   const jsonNames = new Map(structs.get(name).map((field) => [field.name, field.json?.[0]]));
-  return internal.map(({ name: goName, json, kind }) => {
+  return internalStruct.map(({ name: goName, json, kind }) => {
     const printed = json?.[0] || goName;
     const source = jsonNames.get(goName) ?? printed;
-    const zero = zeroMarks[kind] ?? (nullable.includes(kind) ? '?' : '0');
-    const isPlain = source.slice(1) === printed.slice(1);
-    return `${json?.includes('omitempty') ? '-' : zero}${printed}${isPlain ? '' : `=${source}`}`;
+    const zero = zeroMarks[kind] ?? (nullableKinds.includes(kind) ? '?' : '0');
+    const hasSameName = source.slice(1) === printed.slice(1);
+    return `${json?.includes('omitempty') ? '-' : zero}${printed}${hasSameName ? '' : `=${source}`}`;
   });
 }
 
@@ -54,7 +54,7 @@ export function buildGoNameTables(schema, structs) {
       .map((name) => [name.split('.').slice(-3).join('.'), fieldsOf(name).join(' ')])
       .filter(([, text]) => text !== '');
   return {
-    named: buildRows(schema.keys(), (name) => namedTypes(structs.get(name), schema.get(name))),
-    internal: buildRows(printed, (name) => internalFields(structs, name)),
+    named: buildRows(schema.keys(), (name) => namedTypeEntries(structs.get(name), schema.get(name))),
+    internal: buildRows(printed, (name) => internalFieldEntries(structs, name)),
   };
 }

@@ -20,9 +20,9 @@ function section(binary, name) {
 
 /** Reads a string that is prefixed with its length, a varint of one or two bytes. */
 function textAt(binary, offset) {
-  const isLong = binary[offset] >= 128;
-  const start = offset + (isLong ? 2 : 1);
-  const end = start + (binary[offset] & 127) + (isLong ? binary[offset + 1] * 128 : 0);
+  const hasTwoByteLength = binary[offset] >= 128;
+  const start = offset + (hasTwoByteLength ? 2 : 1);
+  const end = start + (binary[offset] & 127) + (hasTwoByteLength ? binary[offset + 1] * 128 : 0);
   return { text: binary.toString('utf8', start, end), end };
 }
 

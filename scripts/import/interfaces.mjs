@@ -14,7 +14,7 @@ const unstoredKinds = [
 /** contract.ts defines ObjectMeta and its parts. */
 const handwrittenTypes = ['ObjectMeta', 'OwnerReference', 'ManagedFieldsEntry'];
 const inheritedFields = ['apiVersion', 'kind', 'metadata'];
-const nonStrings = {
+const nonStringTypes = {
   boolean: 'boolean',
   number: 'number',
   int32: 'number',
@@ -23,14 +23,14 @@ const nonStrings = {
   any: 'unknown',
 };
 
-export function interfacesOf(schema, resources) {
+export function generateInterfaces(schema, resources) {
   const stored = resources.filter(({ isStored }) => isStored).map(({ type }) => type);
   const kinds = [
     ...stored.filter((type) => /\.(core|rbac)\./.test(type)),
     ...stored.filter((type) => !skippedVersions.includes(type)),
     ...unstoredKinds,
   ];
-  const interfaceNames = namesOf(schema, kinds);
+  const interfaceNames = assignInterfaceNames(schema, kinds);
   const formatInterface = ([type, name]) => {
     const isKind = kinds.includes(type);
     const fields = sortedFields(schema.get(type)).filter(
@@ -50,7 +50,7 @@ export function interfacesOf(schema, resources) {
  * Chooses an interface name for each type. If the short name is already taken, the API group becomes a
  * prefix.
  */
-function namesOf(schema, roots) {
+function assignInterfaceNames(schema, roots) {
   const interfaceNames = new Map();
   const visit = (type) => {
     if (type === undefined || interfaceNames.has(type)) return;
@@ -65,9 +65,9 @@ function namesOf(schema, roots) {
 
 function formatType(type, interfaceNames) {
   if (type.startsWith('[]')) {
-    const item = formatType(type.slice(2), interfaceNames);
-    return item.includes(' ') ? `(${item})[]` : `${item}[]`;
+    const itemType = formatType(type.slice(2), interfaceNames);
+    return itemType.includes(' ') ? `(${itemType})[]` : `${itemType}[]`;
   }
   if (type.startsWith('{}')) return `Record<string, ${formatType(type.slice(2), interfaceNames)}>`;
-  return type.startsWith('@') ? interfaceNames.get(type.slice(1)) : (nonStrings[type] ?? 'string');
+  return type.startsWith('@') ? interfaceNames.get(type.slice(1)) : (nonStringTypes[type] ?? 'string');
 }

@@ -8,8 +8,8 @@ import { root } from '../prepare.mjs';
 import { buildGoNameTables } from './go-names.mjs';
 import { readStructs } from './go-reflection.mjs';
 import { hasCommit, readSources, shortName } from './go-sources.mjs';
-import { interfacesOf } from './interfaces.mjs';
-import { messagesOf } from './protobuf.mjs';
+import { generateInterfaces } from './interfaces.mjs';
+import { buildMessageRows } from './protobuf.mjs';
 import { resourcesOf } from './resources.mjs';
 import { formatField, schemaOf, sortedFields, withHistory } from './schema.mjs';
 
@@ -40,8 +40,8 @@ function table(name, rows) {
 
 /** Returns the table row that says how Go serializes the unset fields of a type, if the type needs one. */
 function unsetRow([type, fields]) {
-  const marked = fields.filter(({ unset }) => unset).map(({ unset, name }) => unset + name);
-  return type.endsWith('List') || marked.length === 0 ? [] : [[type, marked.join(' ')]];
+  const markedFields = fields.filter(({ unset }) => unset).map(({ unset, name }) => unset + name);
+  return type.endsWith('List') || markedFields.length === 0 ? [] : [[type, markedFields.join(' ')]];
 }
 
 /** Prints the kinds and fields that exist in `version` but not in `otherVersion`, with their feature gates. */
@@ -69,22 +69,22 @@ const versions = Object.entries(inputs.commits).map(([name, commits]) => {
   const sources = readSources(clonesFolder, commits);
   return { minor: Number(name.split('.')[1]), sources, schema: schemaOf(sources) };
 });
-const [previous, newest] = versions.slice(-2);
+const [previous, newestVersion] = versions.slice(-2);
 const schema = withHistory(versions);
-const resources = resourcesOf(newest.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
+const resources = resourcesOf(newestVersion.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
 const goNames = buildGoNameTables(schema, readStructs(program));
 const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
 const lateKinds = resources.filter(({ type }) => !versions[0].schema.has(type));
 const generatedSources = {
   minors: `export const oldestMinor = ${versions[0].minor};
-export const newestMinor = ${newest.minor};
+export const newestMinor = ${newestVersion.minor};
 /** The oldest version lacks these kinds, so each needs a row in features.ts. */
 export const lateKinds: readonly string[] = [
 ${lateKinds.map(({ type }) => `  '${shortName(type)}',\n`).join('')}];\n`,
   schema: table('schema', schemaRows),
   resources: `export const resources: readonly string[] = [
 ${resources.map(({ row }) => `  '${row}',\n`).join('')}];\n`,
-  types: interfacesOf(schema, resources),
+  types: generateInterfaces(schema, resources),
   'go-fields': `// Unset fields in Go's JSON: \`-omitted\` also if zero, \`+written\` as a zero value, \`?null\`.
 ${table('goFields', [...schema].flatMap(unsetRow))}`,
   'go-names': `${table('namedGoTypes', goNames.named)}
@@ -95,7 +95,7 @@ for (const [name, text] of Object.entries(generatedSources)) writeGenerated(`pac
 writeGenerated(
   'services/apiserver/src/protobuf/generated/messages.ts',
   `// \`1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T\`
-${table('messages', messagesOf(newest.sources, schema))}`,
+${table('messages', buildMessageRows(newestVersion.sources, schema))}`,
 );
-printDifference(`new in 1.${newest.minor}`, newest, previous);
-printDifference(`gone in 1.${newest.minor}`, previous, newest);
+printDifference(`new in 1.${newestVersion.minor}`, newestVersion, previous);
+printDifference(`gone in 1.${newestVersion.minor}`, previous, newestVersion);

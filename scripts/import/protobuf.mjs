@@ -6,16 +6,16 @@ import { resolve, shortName } from './go-sources.mjs';
 const wrapped = ['ExtraValue', 'Verbs'];
 
 /** Returns rows such as `['apps/v1.Deployment', '1metadata:ObjectMeta 2spec:DeploymentSpec']`. */
-export function messagesOf(sources, schema) {
+export function buildMessageRows(sources, schema) {
   return [...sources.structs].flatMap(([type, { fields }]) => {
     if (type.endsWith('List') && fields.some((field) => field.type.endsWith('.ListMeta'))) return [];
-    const numbered = fields.filter(({ tags }) => /,\d/.test(tags.protobuf));
-    if (numbered.length === 0 && fields.length > 0) return [];
+    const numberedFields = fields.filter(({ tags }) => /,\d/.test(tags.protobuf));
+    if (numberedFields.length === 0 && fields.length > 0) return [];
     const [group, version, name] = type.split('.').slice(-3);
     return [
       [
         `${group}/${version}.${name}`,
-        numbered.map((field) => formatField(sources, field, schema.get(type))).join(' '),
+        numberedFields.map((field) => formatField(sources, field, schema.get(type))).join(' '),
       ],
     ];
   });
@@ -26,8 +26,8 @@ function formatField(sources, field, schemaFields = []) {
   const { prefix, name } = resolve(sources, field.type, wrapped);
   // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not
   // write it as an empty message.
-  const isAdded = schemaFields.some(({ name, since, inner }) => name === field.name && since && inner);
-  const type = `${prefix || (isAdded ? '*' : '')}${shortName(name)}`.replace(/\{\}(.*)/, '{$1}');
+  const isAddedStruct = schemaFields.some(({ name, since, inner }) => name === field.name && since && inner);
+  const type = `${prefix || (isAddedStruct ? '*' : '')}${shortName(name)}`.replace(/\{\}(.*)/, '{$1}');
   const jsonName = field.isInline ? '^' : field.name || /name=(\w+)/.exec(protobuf)[1];
   // A map cannot hold lists, so each is wrapped like an ExtraValue.
   return `${protobuf.split(',')[1]}${jsonName}:${type === '{[]string}' ? '{ExtraValue}' : type}`;

@@ -36,9 +36,9 @@ function plural(kind) {
 }
 
 function verbsOf(struct) {
-  const listed = (key) => markerValues(struct, `genclient:${key}`)[0]?.toLowerCase().split(',');
+  const verbsInMarker = (key) => markerValues(struct, `genclient:${key}`)[0]?.toLowerCase().split(',');
   if (!struct.markers.includes('genclient') || struct.markers.includes('genclient:noVerbs')) return [];
-  return listed('onlyVerbs') ?? allVerbs.filter((verb) => !listed('skipVerbs')?.includes(verb));
+  return verbsInMarker('onlyVerbs') ?? allVerbs.filter((verb) => !verbsInMarker('skipVerbs')?.includes(verb));
 }
 
 /**
@@ -54,10 +54,10 @@ export function resourcesOf(sources) {
     const subresourceNames = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);
     if (isStored && hasStatus && jsonFields(sources, type).some(({ name }) => name === 'status'))
       subresourceNames.push('status');
-    const marked = [...new Set(subresourceNames)].map((name) => subresourcesWithKind[name] ?? `${name}:${readWrite}`);
+    const markedSubresources = [...new Set(subresourceNames)].map((name) => subresourcesWithKind[name] ?? `${name}:${readWrite}`);
     const groupVersion = `${sources.groups.get(packageOf(type)) || '-'}/${shortName(packageOf(type))}`;
     const scope = struct.markers.includes('genclient:nonNamespaced') ? 'cluster' : 'namespaced';
     const columns = [groupVersion, kind, plural(kind), scope, type, verbs.join(',')];
-    return { type, isStored, row: [...columns, ...[...marked, ...subresources].sort()].join(' ') };
+    return { type, isStored, row: [...columns, ...[...markedSubresources, ...subresources].sort()].join(' ') };
   });
 }

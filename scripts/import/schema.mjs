@@ -51,17 +51,17 @@ function toSchemaField(sources, field) {
     type,
     inner,
     isRequired: field.markers.includes('required') || !isOptional,
-    merging: mergingOf(field, type.startsWith('@') ? sources.structs.get(name) : undefined),
+    merging: mergeRulesOf(field, type.startsWith('@') ? sources.structs.get(name) : undefined),
     unset: unsetMark(field, type, prefix, name),
     gates: markerValues(field, 'featureGate'),
   };
 }
 
-function mergingOf(field, struct) {
+function mergeRulesOf(field, struct) {
   const [listType] = markerValues(field, 'listType');
-  const [mapType] = [field, struct ?? field].flatMap((marked) => [
-    ...markerValues(marked, 'mapType'),
-    ...markerValues(marked, 'structType'),
+  const [mapType] = [field, struct ?? field].flatMap((declaration) => [
+    ...markerValues(declaration, 'mapType'),
+    ...markerValues(declaration, 'structType'),
   ]);
   const { patchMergeKey, patchStrategy } = field.tags;
   return [
@@ -94,11 +94,11 @@ const storedFormMinor = 36;
  * field itself, and `requiredIn` if only some versions require it.
  */
 export function withHistory(versions) {
-  const newest = versions.at(-1).schema;
+  const newestSchema = versions.at(-1).schema;
   return new Map(
-    [...newest.keys()].sort().map((type) => {
+    [...newestSchema.keys()].sort().map((type) => {
       const versionsWithType = versions.filter(({ schema }) => schema.has(type));
-      const fields = newest.get(type).map((field) => {
+      const fields = newestSchema.get(type).map((field) => {
         const fieldIn = ({ schema }) => schema.get(type).find(({ name }) => name === field.name);
         const versionsWithField = versionsWithType.filter(fieldIn);
         const requiredIn = versionsWithField

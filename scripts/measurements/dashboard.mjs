@@ -11,13 +11,13 @@ const [dataDirectory = '.kubelab', rate = '1000'] = process.argv.slice(2);
 const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
 const updatesPerSecond = 10;
 const measuredMs = 10_000;
-const loads = 5;
-const linkOf = () =>
+const loadCount = 5;
+const createSignInLink = () =>
   execFileSync(process.execPath, [entryPointOf('cli'), '--data', dataDirectory, 'dashboard'])
     .toString()
     .trim();
 
-const members = [0, 1, 2].map((index) => `etcd-raft-${index}`);
+const etcdMembers = [0, 1, 2].map((index) => `etcd-raft-${index}`);
 const clients = [
   'controller-manager-0',
   'controller-manager-1',
@@ -28,10 +28,10 @@ const clients = [
   'kube-proxy-1',
   'kube-proxy-2',
 ];
-const kinds = ['AppendEntries', 'store.txn', 'GET', 'watch MODIFIED'];
+const messageKinds = ['AppendEntries', 'store.txn', 'GET', 'watch MODIFIED'];
 const edges = [
-  ...members.flatMap((from) => members.filter((to) => to !== from).map((to) => [from, to])),
-  ...members.flatMap((member) =>
+  ...etcdMembers.flatMap((from) => etcdMembers.filter((to) => to !== from).map((to) => [from, to])),
+  ...etcdMembers.flatMap((member) =>
     [0, 1].flatMap((index) => [
       [`apiserver-${index}`, member],
       [member, `apiserver-${index}`],
@@ -60,7 +60,7 @@ async function measureFirstLoad() {
     bytes += encodedDataLength;
     requestCount += 1;
   });
-  const link = linkOf();
+  const link = createSignInLink();
   const startedAtMs = performance.now();
   await page.goto(link);
   await page.locator('[data-component=etcd-raft-0]').waitFor();
@@ -71,7 +71,7 @@ async function measureFirstLoad() {
   return { context, page, devtools };
 }
 
-for (let load = 1; load < loads; load += 1) await (await measureFirstLoad()).context.close();
+for (let load = 1; load < loadCount; load += 1) await (await measureFirstLoad()).context.close();
 const { page, devtools } = await measureFirstLoad();
 // Measures thread CPU time, which other work on the machine hardly affects.
 await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
@@ -79,7 +79,7 @@ await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 await page.routeWebSocket('**/dashboard/live', (socket) => {
   const server = socket.connectToServer();
   const perEdge = Math.max(1, Math.round(Number(rate) / updatesPerSecond / edges.length));
-  const nameTables = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
+  const nameTables = { edges: { first: 0, names: edges }, kinds: { first: 0, names: messageKinds } };
   const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
   // Forwards the cluster's real state updates, but drops its traffic updates.
@@ -89,7 +89,7 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
   const timer = setInterval(() => {
     const flow = [];
     const count = Math.round(Number(rate) / updatesPerSecond / perEdge);
-    for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % kinds.length, perEdge, 400);
+    for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % messageKinds.length, perEdge, 400);
     socket.send(JSON.stringify({ traffic: { ...(isFirst ? nameTables : noNewNames), flow } }));
     isFirst = false;
   }, 1_000 / updatesPerSecond);

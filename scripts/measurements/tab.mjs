@@ -42,8 +42,8 @@ async function measure(browser) {
   );
   await page.close();
   // Rewrites the saved replay position to a later time, in microseconds.
-  const later = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
-  const replay = await openSite(browser, `#/?moment=${later.join('~')}`);
+  const laterPosition = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
+  const replay = await openSite(browser, `#/?moment=${laterPosition.join('~')}`);
   const replayed = await readUsage(system);
   const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
   return {

@@ -2,25 +2,25 @@
 import { Runner } from './runner.mjs';
 
 /** Yields each mutant with its verdict: killed, survived, uncovered or stalled. */
-export async function* judge(mutants, suite, omittedTests) {
+export async function* testMutants(mutants, suite, omittedTests) {
   let runner = new Runner();
   try {
-    const loaded = await mustPass('loading the tests', runner.request({ suite }));
+    const loadResult = await requirePass('loading the tests', runner.request({ suite }));
     const tests = [];
-    for (const [index, name] of loaded.names.entries())
+    for (const [index, name] of loadResult.names.entries())
       if (!omittedTests?.test(name))
-        tests.push({ index, name, ...(await mustPass(name, runner.request({ test: index }))) });
+        tests.push({ index, name, ...(await requirePass(name, runner.request({ test: index }))) });
     tests.sort((a, b) => a.cpuSeconds - b.cpuSeconds);
     for (const mutant of mutants) {
       if (!runner.isAlive) {
         runner = new Runner();
-        await mustPass('loading the tests', runner.request({ suite }));
+        await requirePass('loading the tests', runner.request({ suite }));
       }
       const coveringTests = tests.filter(({ reached }) => reached.includes(mutant.id));
       let verdict = await runUntilFailure(runner, mutant.id, coveringTests, { confirm: true });
       // An expression that runs during an import is only mutated if the mutant is active before the modules
       // load, which needs a new process.
-      if (verdict !== 'killed' && loaded.reached.includes(mutant.id))
+      if (verdict !== 'killed' && loadResult.reached.includes(mutant.id))
         verdict = await runInOwnProcess(suite, mutant.id, tests);
       else if (verdict === 'unconfirmed') verdict = await runInOwnProcess(suite, mutant.id, coveringTests);
       yield { verdict, ...mutant };
@@ -59,7 +59,7 @@ async function runInOwnProcess(suite, mutant, tests) {
   }
 }
 
-async function mustPass(name, pending) {
+async function requirePass(name, pending) {
   const result = await pending;
   if (result.outcome !== 'passed')
     throw new Error(`"${name}" ${result.outcome} without a mutant; run npm test`);

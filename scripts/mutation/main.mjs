@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { prepare, root } from '../prepare.mjs';
 import { areas } from './areas.mjs';
-import { judge } from './judge.mjs';
+import { testMutants } from './judge.mjs';
 
 const usage = `usage: npm run mutate -- ${[...areas.keys()].join('|')} [--sample N] [--seed S] [--file WORD]
 
@@ -19,12 +19,12 @@ const shownCharactersMax = 90;
 const { area, sampleSize, seed, word: pathFilter } = readArguments();
 prepare();
 // The parser is installed by prepare().
-const { compileWithSwitches, mutantsOf } = await import('./mutants.mjs');
+const { compileWithSwitches, findMutants } = await import('./mutants.mjs');
 
 const files = readAreaFiles('src', area.sources).filter(({ path }) => path.includes(pathFilter));
 const allMutants = files
   .flatMap(({ path, source }) =>
-    mutantsOf(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
+    findMutants(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
   )
   .map((mutant, id) => ({ id, ...mutant }));
 if (allMutants.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);
@@ -41,7 +41,7 @@ const testUrls = readAreaFiles('test', area.tests)
   .map(({ url }) => url);
 
 const verdictCounts = { killed: 0, survived: 0, uncovered: 0, stalled: 0 };
-const verdicts = judge(sample, { modules, testUrls }, area.omittedTests);
+const verdicts = testMutants(sample, { modules, testUrls }, area.omittedTests);
 for await (const { verdict, path, line, original, replacement } of verdicts) {
   verdictCounts[verdict] += 1;
   if (verdict !== 'killed')

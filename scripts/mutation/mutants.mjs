@@ -2,7 +2,7 @@
 // time.
 import { parseSync, transformSync } from 'rolldown/utils';
 
-const opposites = [
+const swapPairs = [
   ['<', '<='],
   ['>', '>='],
   ['===', '!=='],
@@ -13,14 +13,14 @@ const opposites = [
   ['floor', 'ceil'],
   ['some', 'every'],
 ];
-const oppositeOf = new Map([...opposites, ...opposites.map((pair) => pair.toReversed())]);
+const swaps = new Map([...swapPairs, ...swapPairs.map((pair) => pair.toReversed())]);
 /**
  * Calls that are not mutated: logging does not affect behaviour, and assertions never fail in correct code.
  */
 const unmutatedCall = /\blog\.(debug|info|warn|error)$|^assertRaft$|^super$/;
 
 /** Returns the expressions to replace, as `{ start, end, line, original, replacement }`. */
-export function mutantsOf(file, source) {
+export function findMutants(file, source) {
   const textOf = ({ start, end }) => source.slice(start, end);
   const mutants = [];
   const visit = (node) => {
@@ -45,7 +45,7 @@ function replacementsIn(node, textOf) {
       return ['true', 'false'].map((value) => [node.test, value]);
     case 'BinaryExpression':
     case 'LogicalExpression': {
-      const operator = oppositeOf.get(node.operator);
+      const operator = swaps.get(node.operator);
       if (operator === undefined) return [];
       const [left, right] = [textOf(node.left), textOf(node.right)];
       const operands = node.type === 'LogicalExpression' ? [left, right] : [];
@@ -53,7 +53,7 @@ function replacementsIn(node, textOf) {
     }
     case 'CallExpression': {
       const { object, property, optional } = node.callee;
-      const method = oppositeOf.get(property?.name);
+      const method = swaps.get(property?.name);
       if (method === undefined) return [];
       return [[node, `${textOf(object)}${optional ? '?.' : '.'}${method}(${node.arguments.map(textOf)})`]];
     }

@@ -13,7 +13,7 @@ globalThis.isMutant = (id) => {
   return id === activeMutant;
 };
 
-async function load({ modules, testUrls }) {
+async function loadSuite({ modules, testUrls }) {
   register('./hooks.mjs', import.meta.url, { data: modules });
   t.test = (name, ...rest) => tests.push({ name, body: rest.at(-1) });
   for (const url of testUrls) await import(url);
@@ -34,7 +34,7 @@ process.on('message', async ({ suite, test, mutant }) => {
   process.channel.unref();
   reached.clear();
   activeMutant = mutant;
-  const result = suite === undefined ? await runTest(tests[test]) : await load(suite);
+  const result = suite === undefined ? await runTest(tests[test]) : await loadSuite(suite);
   process.channel.ref();
   process.send({ reached: [...reached], ...result });
 });

@@ -34,11 +34,11 @@ export class Runner {
   async request(request, cpuSecondsMax = 120) {
     const startSeconds = secondsOfProcess(this.#child.pid);
     const usedSeconds = () => secondsOfProcess(this.#child.pid) - startSeconds;
-    let [lastSeconds, idleMs] = [0, 0];
+    let [lastCpuSeconds, idleMs] = [0, 0];
     const timer = setInterval(() => {
       const seconds = usedSeconds();
       idleMs += checkEveryMs;
-      if (seconds > lastSeconds + 0.1) [lastSeconds, idleMs] = [seconds, 0];
+      if (seconds > lastCpuSeconds + 0.1) [lastCpuSeconds, idleMs] = [seconds, 0];
       if (seconds > cpuSecondsMax) this.stop('failed');
       else if (idleMs > idleMsMax) this.stop('stalled');
     }, checkEveryMs);

@@ -9,7 +9,7 @@ import { launchChromium } from '../../e2e/dist/src/browser.js';
 import { serveSite } from '../../e2e/dist/src/site-server.js';
 import { root } from '../prepare.mjs';
 
-const output = join(root, 'docs/images/failover.webp');
+const outputPath = join(root, 'docs/images/failover.webp');
 const bytesMax = 1_000_000;
 const frameMsMin = 250;
 const sceneMsMax = 30_000;
@@ -39,18 +39,18 @@ try {
   await press('Close the details');
   await recordScene(async () => (await readyPods()).some((uid) => !initialPodUids.includes(uid)));
   await recordScene((ms) => ms > 3_000);
-  execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frameArgs.flat(), '-o', output]);
+  execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frameArgs.flat(), '-o', outputPath]);
 } finally {
   await browser.close();
   site.close();
   rmSync(scratch, { recursive: true });
 }
-if (statSync(output).size > bytesMax) throw new Error(`${output} has more than ${bytesMax} bytes`);
+if (statSync(outputPath).size > bytesMax) throw new Error(`${outputPath} has more than ${bytesMax} bytes`);
 
-/** Adds frames until `isOver`, which gets the scene's length so far. */
-async function recordScene(isOver) {
+/** Adds frames until `isDone`, which gets the scene's length so far. */
+async function recordScene(isDone) {
   const startMs = await readClusterTimeMs();
-  for (let nowMs = startMs; !(await isOver(nowMs - startMs)); ) {
+  for (let nowMs = startMs; !(await isDone(nowMs - startMs)); ) {
     if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
     const path = join(scratch, `${frameArgs.length}.png`);
     // Crops out the time bar, because it would show the slow-motion speed.

@@ -12,7 +12,7 @@ import { entryPointOf, root } from '../prepare.mjs';
 const [dataDirectory = '.kubelab', ...selectedViews] = process.argv.slice(2);
 const imageFolder = join(root, 'docs/images');
 const quality = 0.8;
-const kubelab = (args, input = '') =>
+const runKubelab = (args, input = '') =>
   execFileSync(process.execPath, [entryPointOf('cli'), '--data', dataDirectory, ...args], { input })
     .toString()
     .trim();
@@ -58,12 +58,12 @@ const trace = async (page) => {
 };
 
 async function showHealthyTopology(page) {
-  kubelab(['chaos', 'heal']);
+  runKubelab(['chaos', 'heal']);
   await createOpener('#/', '.node-leads')(page);
   await page.locator('.health-good').waitFor();
   await page.locator('.machine-lost').waitFor({ state: 'detached' });
   // Spreads the pods again, because an earlier picture has moved them all to one node.
-  kubelab(['kubectl', 'delete', 'pods', '-l', 'app in (web, db)', '--grace-period=1']);
+  runKubelab(['kubectl', 'delete', 'pods', '-l', 'app in (web, db)', '--grace-period=1']);
   await page.reload();
   await page.locator('[data-machine=node-1] .pod-ready[aria-label^=web-]').first().waitFor();
 }
@@ -79,23 +79,23 @@ async function waitForReplacementPods(page) {
 const views = {
   topology: async (page) => {
     await showHealthyTopology(page);
-    kubelab(['chaos', 'inject', 'kill', 'node-1', '--whole-node']);
+    runKubelab(['chaos', 'inject', 'kill', 'node-1', '--whole-node']);
     await waitForReplacementPods(page);
   },
   pod: async (page) => {
-    kubelab(['chaos', 'heal']);
+    runKubelab(['chaos', 'heal']);
     await createOpener('#/', '.pod')(page);
     await page.locator('.machine-lost').waitFor({ state: 'detached' });
     await page.locator('.pod-failed[aria-label^=crashing-]').click();
     await page.locator('.pod-last-lines').waitFor();
   },
   incident: async (page) => {
-    const incidents = JSON.parse(kubelab(['incidents', '-o', 'json']));
+    const incidents = JSON.parse(runKubelab(['incidents', '-o', 'json']));
     const { id } = incidents.find(({ subjects }) => subjects.includes('component/node-1'));
     await createOpener(`#/incidents/${id}`, '.story-facts')(page);
   },
   usage: (page) => {
-    const [{ startMs }] = JSON.parse(kubelab(['incidents', '-o', 'json']));
+    const [{ startMs }] = JSON.parse(runKubelab(['incidents', '-o', 'json']));
     return createOpener(
       `#/usage?sinceMs=${Math.round(startMs) - 10_000}&untilMs=${Math.round(startMs) + 110_000}`,
       '.uplot',
@@ -104,7 +104,7 @@ const views = {
   search: createOpener('#/logs?namespace=default', '.l-bars'),
   raft: async (page) => {
     await createOpener('#/raft', '.raft-leader')(page);
-    kubelab(['kill', 'leader']);
+    runKubelab(['kill', 'leader']);
     await page.locator('.raft-events li').first().waitFor();
   },
   trace,
@@ -168,11 +168,11 @@ const transientViews = ['topology'];
 const isSelected = (name) => selectedViews.length === 0 || selectedViews.includes(name);
 const needsCluster = Object.keys(views).some(isSelected);
 const site = await serveSite();
-const link = needsCluster ? kubelab(['dashboard']) : site.url;
-const { origin } = new URL(link);
+const dashboardUrl = needsCluster ? runKubelab(['dashboard']) : site.url;
+const { origin } = new URL(dashboardUrl);
 mkdirSync(imageFolder, { recursive: true });
 if (needsCluster)
-  kubelab(
+  runKubelab(
     ['kubectl', 'apply', '-f', '-'],
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: sampleObjects }),
   );
@@ -180,7 +180,7 @@ const browser = await launchChromium();
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 page.setDefaultTimeout(90_000);
 page.on('pageerror', (error) => console.error('page error:', error.message));
-await page.goto(link);
+await page.goto(dashboardUrl);
 const encoderPage = await browser.newPage();
 
 /** Converts a PNG to WebP in the browser, which makes it five times smaller. */
@@ -209,4 +209,4 @@ for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
 }
 await browser.close();
 site.close();
-if (needsCluster) kubelab(['chaos', 'heal']);
+if (needsCluster) runKubelab(['chaos', 'heal']);

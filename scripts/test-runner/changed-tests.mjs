@@ -64,14 +64,14 @@ export function testsForChange(graph, changedPaths) {
   const reachedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
   const withCluster = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
   const workspaces = new Set(paths.map(workspaceOf));
-  const isNear = (/** @type {string} */ test) =>
+  const shouldRunNow = (/** @type {string} */ test) =>
     !withCluster.has(test) ||
     workspaces.has(workspaceOf(test)) ||
     (reachedByOtherChanges.has(test) && !(test.startsWith('e2e/') && reachedByOtherChanges.has(bundles)));
   const tests = testsOf(graph).filter((test) => reached.has(test));
   const long = tests.filter(isLong);
-  const near = tests.filter((test) => !isLong(test) && isNear(test));
-  const clusters = tests.filter((test) => !isLong(test) && !isNear(test));
+  const near = tests.filter((test) => !isLong(test) && shouldRunNow(test));
+  const clusters = tests.filter((test) => !isLong(test) && !shouldRunNow(test));
   const steps = Object.entries(stepEntries)
     .filter(([, entryPattern]) => [...reached].some((path) => entryPattern.test(path)))
     .map(([name]) => name);

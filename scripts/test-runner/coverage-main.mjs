@@ -21,7 +21,7 @@ if (problem !== undefined) {
 }
 
 prepare();
-const rows = (selected.length > 0 ? selected : workspaces).map(measure);
+const rows = (selected.length > 0 ? selected : workspaces).map(measureCoverage);
 console.log(
   [
     '',
@@ -35,7 +35,7 @@ console.log(
 console.log('\nAnnotated sources: coverage/WORKSPACE/lcov-report/index.html');
 
 /** @param {string} workspace */
-function measure(workspace) {
+function measureCoverage(workspace) {
   const reportsFolder = join(root, 'coverage', workspace);
   rmSync(reportsFolder, { recursive: true, force: true });
   const c8Args = [

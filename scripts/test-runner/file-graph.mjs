@@ -55,9 +55,9 @@ export class FileGraph {
    */
   usersOf(paths) {
     // Code uses these folders only as a prefix of other paths, so it does not depend on all their contents.
-    const isBase = (/** @type {string} */ folder) =>
+    const isBaseFolder = (/** @type {string} */ folder) =>
       ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
-    const dependents = new Set([...paths, ...paths.flatMap(ancestorFolders).filter((folder) => !isBase(folder))]);
+    const dependents = new Set([...paths, ...paths.flatMap(ancestorFolders).filter((folder) => !isBaseFolder(folder))]);
     for (const path of dependents) for (const user of this.#users.get(path) ?? []) dependents.add(user);
     return dependents;
   }
@@ -115,8 +115,8 @@ function sourcesOf(path) {
  * @type {(file: string, text: string, exported: Map<string, string>) => string[]}
  */
 function importedPaths(file, text, packageExports) {
-  const imports = /^(?:import|export) (?!type )[\w\s{},*$]*from '([^']+)'|\bimport[ (]\s*'([^']+)'/gm;
-  return [...text.matchAll(imports)].flatMap(([, staticName = '', name = staticName]) => {
+  const importPattern = /^(?:import|export) (?!type )[\w\s{},*$]*from '([^']+)'|\bimport[ (]\s*'([^']+)'/gm;
+  return [...text.matchAll(importPattern)].flatMap(([, staticName = '', name = staticName]) => {
     if (name.startsWith('.')) return [join(dirname(file), name)];
     for (const [pattern, target] of packageExports) {
       if (pattern === name) return [target];

@@ -18,7 +18,7 @@ const [limitSeconds, ...files] = process.argv.splice(2);
 // after them.
 const { default: t } = await import('tap');
 const originalPrototype = Object.getPrototypeOf(t);
-const initialResources = openResources();
+const initialResources = countOpenResources();
 let usedSeconds = 0;
 for (const file of files) {
   /** @type {import('tap').Test} */
@@ -29,13 +29,13 @@ for (const file of files) {
     await import(pathToFileURL(join(root, file)).href);
   });
   Object.setPrototypeOf(t, originalPrototype);
-  const leaked = test.passing() ? await leakedResources() : [];
-  if (leaked.length > 0)
-    process.stdout.write(`\nnot ok - the file left handles open: ${leaked.join(', ')}\n`);
+  const leakedKinds = test.passing() ? await leakedResources() : [];
+  if (leakedKinds.length > 0)
+    process.stdout.write(`\nnot ok - the file left handles open: ${leakedKinds.join(', ')}\n`);
   const totalCpuSeconds = secondsOfProcess(process.pid);
   const { pass: passed, fail: failed } = test.counts;
   const result = {
-    ok: test.passing() && leaked.length === 0,
+    ok: test.passing() && leakedKinds.length === 0,
     passed,
     failed,
     cpuSeconds: totalCpuSeconds - usedSeconds,
@@ -74,7 +74,7 @@ function redirectRootTo(test) {
  * lists those that nobody reads from and that do not keep the process alive. The runner detects leaked
  * connections after the last file.
  */
-function openResources() {
+function countOpenResources() {
   const counts = new Map();
   for (const kind of process.getActiveResourcesInfo())
     if (!connectionKinds.has(kind)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
@@ -83,7 +83,7 @@ function openResources() {
 
 async function leakedResources() {
   const extraResources = () =>
-    [...openResources()].filter(([kind, count]) => count > (initialResources.get(kind) ?? 0));
+    [...countOpenResources()].filter(([kind, count]) => count > (initialResources.get(kind) ?? 0));
   const deadlineMs = performance.now() + closeTimeoutMs;
   while (extraResources().length > 0 && performance.now() < deadlineMs) await sleep(10);
   return extraResources().map(([kind]) => kind);

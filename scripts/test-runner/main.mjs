@@ -44,7 +44,7 @@ const simulations = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|
  */
 const virtualTime = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
-const jobBytes = 2 * 1024 ** 3;
+const memoryPerJobBytes = 2 * 1024 ** 3;
 
 const { values, positionals: words } = parseArgsOrExit();
 const advice = platformAdvice(process.platform, words.length > 0 || values.changed);
@@ -65,12 +65,12 @@ async function buildAndRun(tests) {
   compile();
   if (tests.length === 0) return [];
   const users = graph.usersOf([bundles]);
-  const needBundles = new Set(tests.filter((test) => users.has(test)).map(compiledPathOf));
-  const bundleBuild = needBundles.size > 0 ? buildBundles() : undefined;
-  const ordered = new Set([...tests.filter((test) => simulations.test(test)), ...tests]);
+  const testsNeedingBundles = new Set(tests.filter((test) => users.has(test)).map(compiledPathOf));
+  const bundleBuild = testsNeedingBundles.size > 0 ? buildBundles() : undefined;
+  const orderedTests = new Set([...tests.filter((test) => simulations.test(test)), ...tests]);
   const etcdUsers = graph.usersOf(['packages/store/test/etcd-process.ts', 'e2e/src/etcd.ts']);
   if (tests.some((test) => etcdUsers.has(test))) fetchEtcd();
-  return runTests([...ordered].map(compiledPathOf), {
+  return runTests([...orderedTests].map(compiledPathOf), {
     jobs: Number(values.jobs),
     again: Number(values.again),
     isolate: values.isolate,
@@ -78,7 +78,7 @@ async function buildAndRun(tests) {
     // End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them.
     waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
     groupOf: sharedProcessKey,
-    setUpOf: (file) => (needBundles.has(file) ? bundleBuild : undefined),
+    setUpOf: (file) => (testsNeedingBundles.has(file) ? bundleBuild : undefined),
     env: { ...testEnvironment(), PATH: pathWithEtcd },
   });
 }
@@ -98,10 +98,10 @@ function selectByWords() {
   if (words.length === 0)
     return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
   const selected = words.flatMap((word) => {
-    const matching = allTests.filter((test) => test.includes(word) || compiledPathOf(test).includes(word));
-    const runnableTests = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
+    const matchingTests = allTests.filter((test) => test.includes(word) || compiledPathOf(test).includes(word));
+    const runnableTests = word.includes('.long') ? matchingTests : matchingTests.filter(matchesLongFlag);
     if (runnableTests.length > 0) return runnableTests;
-    const advice = matching.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
+    const advice = matchingTests.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
     return fail(`no test matches ${word}${advice}`, 1);
   });
   return { tests: [...new Set(selected)], notes: [] };
@@ -153,7 +153,7 @@ function messageOf(error) {
 }
 
 function parseArgsOrExit() {
-  const jobs = Math.max(1, Math.min(availableParallelism(), Math.round(totalmem() / jobBytes)));
+  const jobs = Math.max(1, Math.min(availableParallelism(), Math.round(totalmem() / memoryPerJobBytes)));
   const booleanOption = /** @type {const} */ ({ type: 'boolean', default: false });
   const options = /** @type {const} */ ({
     jobs: { type: 'string', default: String(jobs) },

@@ -6,8 +6,8 @@ const asyncHooks = require('node:async_hooks');
 
 const { createHook } = asyncHooks;
 /** @type {import('node:async_hooks').AsyncHook} */
-const none = { enable: () => none, disable: () => none };
+const noopHook = { enable: () => noopHook, disable: () => noopHook };
 // Node.js' own test runner needs its hooks.
 asyncHooks.createHook = (callbacks) =>
-  new Error().stack?.includes('async-hook-domain') ? none : createHook(callbacks);
+  new Error().stack?.includes('async-hook-domain') ? noopHook : createHook(callbacks);
 require('node:module').syncBuiltinESMExports();

@@ -1,5 +1,5 @@
 // @ts-check
-const inDocker = `With Docker, run this in the checkout to test the last commit:
+const dockerAdvice = `With Docker, run this in the checkout to test the last commit:
   docker run --rm --init --volume .:/src:ro node:22 sh -c "git config --global safe.directory '*' && git clone /src /kubelab && cd /kubelab && npm test"`;
 
 /**
@@ -13,5 +13,5 @@ export function platformAdvice(platform, hasSelection) {
     platform === 'win32'
       ? 'On Windows, clone the repository in WSL 2, and run npm test there.'
       : 'Tests that start no pods can be selected by path:\n  npm test -- packages/api services/scheduler';
-  return ['The test suite needs Linux, because it starts pods.', nativeAdvice, inDocker].join('\n\n');
+  return ['The test suite needs Linux, because it starts pods.', nativeAdvice, dockerAdvice].join('\n\n');
 }

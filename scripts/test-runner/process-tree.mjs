@@ -21,7 +21,7 @@ export class ProcessTree {
   #timer = setInterval(() => this.#sample(), sampleMs);
 
   constructor() {
-    for (const signal of stopSignals) process.on(signal, this.#interrupt);
+    for (const signal of stopSignals) process.on(signal, this.#onStopSignal);
   }
 
   /** @param {number} leader */
@@ -42,11 +42,11 @@ export class ProcessTree {
 
   close() {
     clearInterval(this.#timer);
-    for (const signal of stopSignals) process.off(signal, this.#interrupt);
+    for (const signal of stopSignals) process.off(signal, this.#onStopSignal);
   }
 
   /** @param {NodeJS.Signals} signal */
-  #interrupt = async (signal) => {
+  #onStopSignal = async (signal) => {
     // One Ctrl-C can arrive twice: from the terminal and from npm.
     if (this.isInterrupted) return;
     this.isInterrupted = true;
@@ -70,9 +70,9 @@ export class ProcessTree {
       const stat = isUnrelated ? undefined : statOf(pid);
       this.#ancestors.set(pid, undefined);
       if (stat === undefined || stat.isZombie) continue;
-      const inherited = previous.get(pid) ?? this.#ancestors.get(stat.parent) ?? previous.get(stat.parent);
+      const inheritedAncestor = previous.get(pid) ?? this.#ancestors.get(stat.parent) ?? previous.get(stat.parent);
       const trackedGroup = this.#daemonCpuByGroup.has(stat.group) ? stat.group : undefined;
-      const ancestor = stat.parent === process.pid ? pid : (inherited ?? trackedGroup);
+      const ancestor = stat.parent === process.pid ? pid : (inheritedAncestor ?? trackedGroup);
       this.#ancestors.set(pid, ancestor);
       if (ancestor !== undefined && stat.parent === 1) this.#daemonCpuByGroup.get(ancestor)?.set(pid, stat.seconds);
     }

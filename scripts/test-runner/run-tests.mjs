@@ -69,7 +69,7 @@ async function runGroups(groups, options, onResult) {
       const setupResults = await Promise.all(group.map(setUpOf));
       if (tree.isInterrupted) return;
       if (setupResults.includes(false)) {
-        for (const file of group) onResult(notSetUp(file));
+        for (const file of group) onResult(setupFailure(file));
       } else if (group.length === 1) {
         onResult(await runFile(group[0], options));
       } else {
@@ -90,7 +90,7 @@ async function runGroups(groups, options, onResult) {
 }
 
 /** @type {(file: string) => FileResult} */
-function notSetUp(file) {
+function setupFailure(file) {
   const output = 'not ok - the programs could not be built';
   return { file, ok: false, output, tookMs: 0, cpuSeconds: 0, passed: 0, failed: 1 };
 }

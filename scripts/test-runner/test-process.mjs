@@ -23,7 +23,7 @@ const speedFlags = [
  * Reduces garbage collections. Not used for short test files that run in a separate process, because those
  * may measure memory.
  */
-const largeYoungHeap = '--max-semi-space-size=64';
+const largeYoungHeapFlag = '--max-semi-space-size=64';
 const outputCharactersMax = 50_000_000;
 /** group-main.mjs prints this after each file. */
 const endOfFileMarker = /^# end of file (\{.*\})\n/m;
@@ -41,7 +41,7 @@ export async function runFile(file, options) {
   const { limitSeconds, live } = options;
   const startedMs = performance.now();
   let output = '';
-  const child = startNode(file.includes('.long.') ? [largeYoungHeap, file] : [file], options, (text) => {
+  const child = startNode(file.includes('.long.') ? [largeYoungHeapFlag, file] : [file], options, (text) => {
     if (output.length < outputCharactersMax) output += text;
     if (live) process.stdout.write(text);
   });
@@ -74,7 +74,7 @@ export async function runGroup(files, options, onResult) {
     // The last result also depends on how the process exits.
     if (results.length < files.length) onResult(result);
   };
-  const args = [largeYoungHeap, 'scripts/test-runner/group-main.mjs', String(limitSeconds), ...files];
+  const args = [largeYoungHeapFlag, 'scripts/test-runner/group-main.mjs', String(limitSeconds), ...files];
   const child = startNode(args, { ...options, fileCount: files.length }, (text) => {
     output += text;
     for (let marker = endOfFileMarker.exec(output); marker !== null; marker = endOfFileMarker.exec(output)) {
@@ -115,13 +115,13 @@ function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, on
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
   });
-  const leader = child.pid;
-  if (leader === undefined) throw new Error('could not start /bin/sh');
-  tree.addGroup(leader);
+  const leaderPid = child.pid;
+  if (leaderPid === undefined) throw new Error('could not start /bin/sh');
+  tree.addGroup(leaderPid);
   let timedOut = false;
   const kill = () => {
     timedOut = true;
-    sendSignal(-leader, 'SIGKILL');
+    sendSignal(-leaderPid, 'SIGKILL');
   };
   const timeout = setTimeout(kill, limitSeconds * 1000 + timeoutReportMs);
   let timesOutput = '';
@@ -133,7 +133,7 @@ function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, on
   const waitForExit = async () => {
     /** @type {number | null} */
     const code = await new Promise((resolve) => child.on('exit', resolve));
-    const daemonSeconds = await tree.stopGroup(leader);
+    const daemonSeconds = await tree.stopGroup(leaderPid);
     await Promise.race([closed, sleep(1_000)]);
     clearTimeout(timeout);
     return { code, timedOut, cpuSeconds: secondsOf(timesOutput) + daemonSeconds };

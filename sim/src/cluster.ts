@@ -47,7 +47,7 @@ interface Member {
    * 0 for an initial member, otherwise its position in the order of joining. New members ask
    * the other members for their id.
    */
-  readonly joined: number;
+  readonly joinOrder: number;
   /** The contents of the member's database that survive a crash. */
   readonly platter: DurableData;
   /** Whether the member votes. A new member starts as a learner. */
@@ -115,7 +115,7 @@ export class SimulatedStore {
   }
 
   note(message: string): void {
-    this.#recorder?.note(message);
+    this.#recorder?.recordNote(message);
     this.story.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(8)} s  ${message}`);
   }
 
@@ -212,13 +212,13 @@ export class SimulatedStore {
 
   /* ------------------------------------------------------------ clients */
 
-  /** `only` restricts the client to one member, which rejects requests unless it is the leader. */
-  client(name: string, only?: string): { readonly world: World; readonly store: Store } {
+  /** `onlyMember` restricts the client to one member, which rejects requests unless it is the leader. */
+  client(name: string, onlyMember?: string): { readonly world: World; readonly store: Store } {
     const world = this.#simulation.world(name);
     const telemetry = silentTelemetry(world, 'client', name);
     this.#recorder?.recordTelemetry(telemetry);
     const hosts = Array.from({ length: membersMax }, (_, index) => memberNameOf(index));
-    const addresses = hosts.filter((host) => only === undefined || host === only).map(addressOf);
+    const addresses = hosts.filter((host) => onlyMember === undefined || host === onlyMember).map(addressOf);
     return {
       world,
       store: connectStore(
@@ -294,7 +294,7 @@ export class SimulatedStore {
     const { name } = member;
     const { leaseReads, durableState, snapshotEntries, snapshotKeepEntries } = this.#settings;
     const world = this.#simulation.world(name);
-    const memberNames = member.joined > 0 ? this.members() : this.#initialNames;
+    const memberNames = member.joinOrder > 0 ? this.members() : this.#initialNames;
     let server: EtcdServer | undefined;
     const start = (dependencies: ComponentDependencies) =>
       this.#startEtcdRaft(world, {
@@ -304,7 +304,7 @@ export class SimulatedStore {
         openBackend: durableState ? async () => this.#createBackend(member, world) : undefined,
         tls: tlsOf(name, 'kubelab:etcd-members'),
         initialCluster: Object.fromEntries(memberNames.map((host) => [host, addressOf(host)])),
-        initialClusterState: member.joined > 0 ? 'existing' : 'new',
+        initialClusterState: member.joinOrder > 0 ? 'existing' : 'new',
         ...this.#timing,
         leaseReads,
         snapshotEntries,
@@ -357,18 +357,18 @@ export class SimulatedStore {
   }
 }
 
-function newMember(name: string, joined: number): Member {
-  const votes = joined === 0;
+function newMember(name: string, joinOrder: number): Member {
+  const votes = joinOrder === 0;
   const notStarted = { started: false, server: undefined, state: undefined, role: '', rotten: false };
-  return { name, joined, votes, platter: emptyDurableData(), ...notStarted };
+  return { name, joinOrder, votes, platter: emptyDurableData(), ...notStarted };
 }
 
 /**
  * Successive members on the same host use different directories, so that a replacement never loads the data
  * of a removed member.
  */
-function directoryOf({ joined }: Member): string {
-  return `/data/${joined}`;
+function directoryOf({ joinOrder }: Member): string {
+  return `/data/${joinOrder}`;
 }
 
 function isDiskFailure(error: unknown): boolean {

@@ -138,8 +138,8 @@ export class DurableBackend implements Backend {
     this.#removed = [];
   }
 
-  move(version: Version): void {
-    this.#memory.move(version);
+  moveBody(version: Version): void {
+    this.#memory.moveBody(version);
   }
 
   async defragment(): Promise<void> {

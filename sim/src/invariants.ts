@@ -22,7 +22,7 @@ interface AppliedEntry {
  * counts as committed when any member has applied it.
  */
 export class RaftInvariants {
-  readonly #leaders = new Map<number, string>();
+  readonly #leaderByTerm = new Map<number, string>();
   readonly #committedEntries = new Map<number, AppliedEntry>();
   #highestCommittedIndex = 0;
   readonly #progress = new Map<
@@ -39,10 +39,10 @@ export class RaftInvariants {
     const { role, term } = status;
     const previousProgress = this.#progress.get(name);
     if (role === 'leader') {
-      const termLeader = this.#leaders.get(term);
+      const termLeader = this.#leaderByTerm.get(term);
       if (termLeader !== undefined && termLeader !== name)
         throw new Violation('election safety', `term ${term} has two leaders, ${termLeader} and ${name}`);
-      this.#leaders.set(term, name);
+      this.#leaderByTerm.set(term, name);
       if (previousProgress?.role !== 'leader' || previousProgress.term !== term) this.#checkLeaderCompleteness(name, term, raft);
       else if (status.lastIndex < previousProgress.lastIndex)
         throw new Violation('leader append-only', `${name} shortened its log in term ${term}`);

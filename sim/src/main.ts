@@ -241,7 +241,7 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
 }
 
 async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: number): Promise<boolean> {
-  let missed = 0;
+  let missedBugs = 0;
   for (const planted of bugs) {
     let detectingRun: RunResult | undefined;
     const { seconds } = await runSeeds<RunResult>({ from, count, jobs, planted }, (result) => {
@@ -257,10 +257,10 @@ async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: nu
       print(
         `${planted.padEnd(bugColumnWidth)} seed ${String(detectingRun.seed).padEnd(5)} ${seconds.toFixed(0).padStart(4)} s  ${detectingRun.violation?.property}`,
       );
-    if (detectingRun === undefined) missed += 1;
+    if (detectingRun === undefined) missedBugs += 1;
   }
-  if (!json) print(`${bugs.length - missed} passed, ${missed} failed`);
-  return missed === 0;
+  if (!json) print(`${bugs.length - missedBugs} passed, ${missedBugs} failed`);
+  return missedBugs === 0;
 }
 
 async function simulateCluster(): Promise<boolean> {
@@ -268,7 +268,7 @@ async function simulateCluster(): Promise<boolean> {
   const recorded = flags.record === undefined ? undefined : createRecording(flags.record);
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
     exitWithUsageError(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
-  const optional = (name: string, text: string | undefined) =>
+  const parseOptionalInt = (name: string, text: string | undefined) =>
     text === undefined ? undefined : wholeNumber(name, text);
   const shrinks = !flags['no-shrink'];
   const passed = await runClusterCommand(
@@ -280,10 +280,10 @@ async function simulateCluster(): Promise<boolean> {
       shrinks,
       isWorker,
       step: wholeNumber('step', flags.step),
-      seed: optional('seed', seed),
+      seed: parseOptionalInt('seed', seed),
       from: wholeNumber('from', flags.from),
-      seeds: optional('seeds', seeds),
-      minutes: optional('minutes', minutes),
+      seeds: parseOptionalInt('seeds', seeds),
+      minutes: parseOptionalInt('minutes', minutes),
       record: recorded?.record,
     },
     { print, progress },

@@ -36,7 +36,7 @@ export class EtcdAdmin {
 
   transfer(to: string): void {
     this.#startChange(async () => {
-      const id = await this.#memberId(to);
+      const id = await this.#findMemberId(to);
       if (id !== undefined) await this.#requestFromLeader((server, caller) => server.moveLeader(id, caller), 1);
     });
   }
@@ -70,11 +70,11 @@ export class EtcdAdmin {
   }
 
   async #remove(name: string): Promise<boolean> {
-    const id = await this.#memberId(name);
+    const id = await this.#findMemberId(name);
     if (id === undefined) return false;
     const removed = await this.#requestFromLeader((server, caller) => server.memberRemove(id, caller));
     // A request that failed may still have been applied, so check the list of members.
-    const isRemoved = removed !== undefined || (await this.#memberId(name)) === undefined;
+    const isRemoved = removed !== undefined || (await this.#findMemberId(name)) === undefined;
     if (!isRemoved) return false;
     this.#store.note(`${name} (${id}) is removed`);
     this.#store.leave(name);
@@ -89,7 +89,7 @@ export class EtcdAdmin {
       if (!isMember) await server.memberAdd(request, caller);
       return true;
     });
-    const id = await this.#memberId(name);
+    const id = await this.#findMemberId(name);
     if (id === undefined) return;
     this.#store.note(`${name} (${id}) joins and learns`);
     this.#store.join(name);
@@ -103,7 +103,7 @@ export class EtcdAdmin {
     this.#store.note(promoted === undefined ? `${name} stays a learner` : `${name} votes`);
   }
 
-  async #memberId(name: string): Promise<string | undefined> {
+  async #findMemberId(name: string): Promise<string | undefined> {
     const list = await this.#requestFromLeader((server, caller) => server.memberList({ linearizable: true }, caller));
     return list?.members.find(({ peerUrls }) => peerUrls.includes(peerUrlOf(name)))?.id;
   }

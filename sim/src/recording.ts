@@ -57,7 +57,7 @@ export class SimulationRecorder {
     tracer.onEnd((span) => this.#addEntry({ t: this.#simulation.nowMs, span }));
   }
 
-  note(note: string): void {
+  recordNote(note: string): void {
     this.#addEntry({ t: this.#simulation.nowMs, note });
   }
 
@@ -82,20 +82,20 @@ export class SimulationRecorder {
   }
 
   /** Records a host that starts, goes down, or changes its role. */
-  status(name: string, now: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
+  status(name: string, current: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
     // Forget the last status, so that the first status after a restart is recorded.
-    if (!now.up) this.#raft.delete(name);
+    if (!current.up) this.#raft.delete(name);
     const previous = this.#status.get(name);
-    const state = !now.up ? 'stopped' : now.ready ? 'running' : 'starting';
-    if (previous?.state === state && previous.role === now.role) return;
-    const restarts = (this.#restarts.get(name) ?? 0) + (previous?.state === 'stopped' && now.up ? 1 : 0);
+    const state = !current.up ? 'stopped' : current.ready ? 'running' : 'starting';
+    if (previous?.state === state && previous.role === current.role) return;
+    const restarts = (this.#restarts.get(name) ?? 0) + (previous?.state === 'stopped' && current.up ? 1 : 0);
     this.#restarts.set(name, restarts);
     const status: RecordedStatus = {
       name,
       kind: kindOf(name),
       state,
-      role: now.role,
-      ready: now.ready,
+      role: current.role,
+      ready: current.ready,
       restarts,
       pid: null,
       address: name,
@@ -171,13 +171,13 @@ interface InjectedFault {
   readonly injectedAtMs: number;
 }
 
-function electionStateChanged(previous: RaftMemberStatus, now: RaftMemberStatus): boolean {
-  const { role, term, vote, leader } = now;
+function electionStateChanged(previous: RaftMemberStatus, current: RaftMemberStatus): boolean {
+  const { role, term, vote, leader } = current;
   return previous.role !== role || previous.term !== term || previous.vote !== vote || previous.leader !== leader;
 }
 
-function hasSameIndexes(previous: RaftMemberStatus, now: RaftMemberStatus): boolean {
-  return previous.appliedIndex === now.appliedIndex && previous.lastIndex === now.lastIndex;
+function hasSameIndexes(previous: RaftMemberStatus, current: RaftMemberStatus): boolean {
+  return previous.appliedIndex === current.appliedIndex && previous.lastIndex === current.lastIndex;
 }
 
 function kindOf(name: string): string {

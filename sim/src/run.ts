@@ -1,6 +1,6 @@
 import {
   type Finding,
-  judge,
+  checkHistory,
   Recorder,
   runClient,
   runCompactor,
@@ -17,7 +17,7 @@ import { drawFaults, initialMembers } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
 import { EtcdAdmin } from './operator.js';
 import type { StoreBug } from './planted/bugs.js';
-import { importWith } from './planted/load.adapter.js';
+import { importWithBug } from './planted/load.adapter.js';
 import { SimulationRecorder } from './recording.js';
 import { describeSettings, drawSettings, type Settings } from './settings.js';
 import type { Schedule } from './shrink.js';
@@ -36,9 +36,9 @@ const shortDeadlineMs = 150;
 const leaseTtlSeconds = 1;
 /**
  * Bounds for a lease's expiry. An election resets a lease's TTL, and then the leader must notice the expiry
- * and replicate the revocation. Without faults, the revocation is at most `lateMs` late.
+ * and replicate the revocation. Without faults, the revocation is at most `lateToleranceMs` late.
  */
-const leaseBounds = { lateMs: 4_000, earlyToleranceMs: 5 };
+const leaseBounds = { lateToleranceMs: 4_000, earlyToleranceMs: 5 };
 
 export interface RunOptions {
   readonly seed: number;
@@ -74,7 +74,7 @@ export interface RunResult {
  * recovery and consistency.
  */
 export async function runSeed(options: RunOptions): Promise<RunResult> {
-  const { startEtcdRaft } = await importWith('@kubelab/etcd-raft', options.plantedBug);
+  const { startEtcdRaft } = await importWithBug('@kubelab/etcd-raft', options.plantedBug);
   return new SimulationRun(options, startEtcdRaft).run();
 }
 
@@ -88,7 +88,7 @@ class SimulationRun {
   readonly #recorder = new Recorder();
   readonly #recording: SimulationRecorder | undefined;
   readonly #faultRunner: FaultRunner;
-  readonly #operator: EtcdAdmin;
+  readonly #admin: EtcdAdmin;
   readonly #watching = new AbortController();
   #stopped = false;
 
@@ -103,8 +103,8 @@ class SimulationRun {
       withLogs: options.withLogs === true,
       recorder: this.#recording,
     });
-    this.#operator = new EtcdAdmin(this.#simulation, this.#store);
-    this.#faultRunner = new FaultRunner(this.#simulation, this.#store, this.#operator, this.#recording);
+    this.#admin = new EtcdAdmin(this.#simulation, this.#store);
+    this.#faultRunner = new FaultRunner(this.#simulation, this.#store, this.#admin, this.#recording);
   }
 
   async run(): Promise<RunResult> {
@@ -120,7 +120,7 @@ class SimulationRun {
     this.#faultRunner.start(faults);
     this.#scheduleStateComparison();
     await this.#runUntil(faultsUntilMs);
-    this.#operator.stop();
+    this.#admin.stop();
     this.#faultRunner.heal();
     await this.#runUntil(quietUntilMs);
     this.#stopped = true;
@@ -129,13 +129,13 @@ class SimulationRun {
     this.#watching.abort();
     await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
     const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#store.electedAtMs];
-    const { finding, undecided } = judge(this.#recorder, { ...leaseBounds, disturbedAtMs });
+    const { finding, undecided } = checkHistory(this.#recorder, { ...leaseBounds, disturbedAtMs });
     const violation = this.#store.violation ?? recoveryViolation;
     const finalFinding: Finding | undefined =
       violation === undefined
         ? finding
         : { property: violation.property, message: messageWithoutProperty(violation), story: [] };
-    if (finalFinding !== undefined) this.#recording?.note(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
+    if (finalFinding !== undefined) this.#recording?.recordNote(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
     const page = finalFinding?.page?.([`npm run sim -- --seed ${seed}`]);
     return {
       seed,
@@ -199,7 +199,7 @@ class SimulationRun {
           stop,
           session: () => this.#store.incarnation(member),
         });
-    const lease: RunClient = (name) =>
+    const leaseClient: RunClient = (name) =>
       runLeaseClient({
         name,
         ...this.#store.client(name),
@@ -210,7 +210,7 @@ class SimulationRun {
         stop,
       });
     const compactor: RunClient = (name) =>
-      runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, keep: 30, stop });
+      runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, retainedRevisions: 30, stop });
     return new Map([
       ['client-0', anyMemberClient],
       ['client-1', anyMemberClient],
@@ -222,7 +222,7 @@ class SimulationRun {
         const member = `etcd-raft-${at}`;
         return [`reader-of-${member}`, pinnedTo(member, reading)];
       }),
-      ['lease-client', lease],
+      ['lease-client', leaseClient],
       ['compactor', compactor],
     ]);
   }
@@ -234,7 +234,7 @@ class SimulationRun {
   #startWatchers(): Promise<void>[] {
     const watcher = (
       name: string,
-      overrides: { watched?: string; leaveAfterMsMax?: number; startRevision?: number },
+      overrides: { watched?: string; disconnectAfterMsMax?: number; startRevision?: number },
     ) =>
       runWatcher({
         name,
@@ -248,8 +248,8 @@ class SimulationRun {
       });
     return [
       watcher('watcher', {}),
-      watcher('coming-and-going', { leaveAfterMsMax: 800 }),
-      watcher('of-registers', { watched: `${prefix}register/`, leaveAfterMsMax: 4_000 }),
+      watcher('coming-and-going', { disconnectAfterMsMax: 800 }),
+      watcher('of-registers', { watched: `${prefix}register/`, disconnectAfterMsMax: 4_000 }),
     ];
   }
 
@@ -272,9 +272,9 @@ class SimulationRun {
       new Violation(property, `${what} in ${settleMs / 1000} s after everything was mended`);
     if (this.#hasViolation()) return undefined;
     if (revision === undefined) return timeoutViolation('liveness', 'no write went through');
-    const leases = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));
+    const haveLeasesExpired = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));
     if (this.#hasViolation()) return undefined;
-    if (leases === undefined) return timeoutViolation('leases', 'a lease that nobody renews did not end');
+    if (haveLeasesExpired === undefined) return timeoutViolation('leases', 'a lease that nobody renews did not end');
     // Ignores compacted watches, because each of them continued under another name.
     const laggingWatches = () =>
       this.#recorder.watches.filter(

@@ -65,13 +65,13 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
 }
 
 function startWorker({ from, count, jobs, planted, flags = [] }: SeedRange): ChildProcess {
-  const main = fileURLToPath(new URL('./main.js', import.meta.url));
+  const mainPath = fileURLToPath(new URL('./main.js', import.meta.url));
   const args = ['--worker', '--from', from, '--seeds', count, '--step', jobs, ...flags].map(String);
   if (planted !== undefined) args.push('--planted', planted);
   // Settings for speed. Most objects are short-lived, and nobody reads the stacks of expected errors; a seed
   // that fails is run again alone.
   const v8Flags = ['--max-semi-space-size=64', '--single-threaded-gc', '--stack-trace-limit=0'];
-  return spawn(process.execPath, [...v8Flags, main, ...args], {
+  return spawn(process.execPath, [...v8Flags, mainPath, ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
 }

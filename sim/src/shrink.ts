@@ -1,4 +1,4 @@
-import { omissions } from '@kubelab/checker';
+import { shrinkCandidates } from '@kubelab/checker';
 
 /** The faults (by ID) and clients (by name) that a simulation run includes. */
 export interface Schedule {
@@ -29,8 +29,8 @@ export async function shrinkSchedule(
   };
   for (let previousSize = -1; previousSize !== size(smallestSchedule); ) {
     previousSize = size(smallestSchedule);
-    for (const { rest } of omissions(() => smallestSchedule.faults)) await trySchedule({ ...smallestSchedule, faults: rest });
-    for (const { rest } of omissions(() => smallestSchedule.clients)) await trySchedule({ ...smallestSchedule, clients: rest });
+    for (const { rest } of shrinkCandidates(() => smallestSchedule.faults)) await trySchedule({ ...smallestSchedule, faults: rest });
+    for (const { rest } of shrinkCandidates(() => smallestSchedule.clients)) await trySchedule({ ...smallestSchedule, clients: rest });
   }
   return smallestSchedule;
 }

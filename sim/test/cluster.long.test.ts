@@ -19,8 +19,8 @@ t.test('a cluster under faults keeps its invariants, converges, and replays iden
 });
 
 t.test('a planted bug in a controller is detected', async (t) => {
-  const ordered = await runClusterSeed({ seed: 1, minutes, plantedBug: 'unorderedStatefulSet' });
-  t.equal(ordered.violation?.property, 'order');
+  const statefulSetRun = await runClusterSeed({ seed: 1, minutes, plantedBug: 'unorderedStatefulSet' });
+  t.equal(statefulSetRun.violation?.property, 'order');
   const rolled = await runClusterSeed({ seed: 2, minutes: 2, plantedBug: 'rolloutIgnoresSurge' });
   t.equal(rolled.violation?.property, 'surge');
 });

@@ -43,17 +43,17 @@ class Scene {
   /** Waits until all components and nodes are ready and every lease has been renewed. */
   async waitUntilStable(): Promise<void> {
     await this.secondsUntil('the cluster is ready', () => this.cluster.isReady());
-    await this.secondsUntil('all nodes are Ready', async () => (await this.lost()).length === 0);
+    await this.secondsUntil('all nodes are Ready', async () => (await this.notReadyNodes()).length === 0);
     await this.advanceSeconds(15);
   }
 
-  async loseNobody(t: Test, seconds: number): Promise<void> {
-    const lost = new Set<string>();
+  async assertNodesStayReady(t: Test, seconds: number): Promise<void> {
+    const notReadyNames = new Set<string>();
     for (let second = 0; second < seconds; second += 2) {
-      for (const name of await this.lost()) lost.add(name);
+      for (const name of await this.notReadyNodes()) notReadyNames.add(name);
       await this.advanceSeconds(2);
     }
-    t.strictSame([...lost], []);
+    t.strictSame([...notReadyNames], []);
   }
 
   advanceSeconds(seconds: number): Promise<boolean> {
@@ -61,10 +61,10 @@ class Scene {
   }
 
   /** Resolves to the nodes that are not Ready. */
-  async lost(): Promise<string[]> {
+  async notReadyNodes(): Promise<string[]> {
     let items: Node[] | undefined;
-    const listed = this.#client.for<Node>(nodeKind).list();
-    listed.then((list) => {
+    const listRequest = this.#client.for<Node>(nodeKind).list();
+    listRequest.then((list) => {
       items = list.items;
     }, undefined);
     await this.simulation.run({
@@ -74,7 +74,7 @@ class Scene {
     const isReady = ({ status }: Node) =>
       status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ===
       true;
-    return (await listed).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
+    return (await listRequest).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   }
 
   async secondsUntil(description: string, condition: () => boolean | Promise<boolean>): Promise<number> {
@@ -96,11 +96,11 @@ t.beforeEach(() => scene.waitUntilStable());
 
 t.test('a machine failure is detected within 7 s, and other nodes stay Ready', async (t) => {
   scene.cluster.crash('node-1');
-  const seconds = await scene.secondsUntil('node-1 is lost', async () => (await scene.lost()).length > 0);
+  const seconds = await scene.secondsUntil('node-1 is lost', async () => (await scene.notReadyNodes()).length > 0);
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
-  t.strictSame(await scene.lost(), ['node-1']);
+  t.strictSame(await scene.notReadyNodes(), ['node-1']);
   scene.cluster.restart('node-1');
-  const recoverySeconds = await scene.secondsUntil('node-1 is back', async () => (await scene.lost()).length === 0);
+  const recoverySeconds = await scene.secondsUntil('node-1 is back', async () => (await scene.notReadyNodes()).length === 0);
   t.ok(recoverySeconds < 2, `back after ${recoverySeconds} s`);
 });
 
@@ -109,7 +109,7 @@ t.test('a kubelet that restarts immediately does not make its node NotReady', as
     scene.cluster.crash('node-1');
     await scene.advanceSeconds(3);
     scene.cluster.restart('node-1');
-    await scene.loseNobody(t, 10);
+    await scene.assertNodesStayReady(t, 10);
   }
 });
 
@@ -127,9 +127,9 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
   ];
   for (const [description, injectFault, healFault] of faults) {
     injectFault();
-    const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.lost()).length > 0);
+    const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.notReadyNodes()).length > 0);
     t.ok(seconds >= 30 && seconds <= 55, `${description}: after ${seconds} s`);
-    t.strictSame(await scene.lost(), ['node-2']);
+    t.strictSame(await scene.notReadyNodes(), ['node-2']);
     healFault();
     await scene.waitUntilStable();
   }
@@ -139,7 +139,7 @@ t.test('controller managers that were paused for 100 s mark no node NotReady', a
   for (const name of managers) scene.simulation.pause(name);
   await scene.advanceSeconds(100);
   for (const name of managers) scene.simulation.resume(name);
-  await scene.loseNobody(t, 50);
+  await scene.assertNodesStayReady(t, 50);
 });
 
 t.test('no node becomes NotReady after an etcd outage', async (t) => {
@@ -147,15 +147,15 @@ t.test('no node becomes NotReady after an etcd outage', async (t) => {
   await scene.advanceSeconds(100);
   scene.cluster.restart('etcd-raft-0');
   await scene.secondsUntil('the cluster is ready again', () => scene.cluster.isReady());
-  await scene.loseNobody(t, 50);
+  await scene.assertNodesStayReady(t, 50);
 });
 
 t.test('a crashed leader is replaced immediately, a paused leader within 20 s', async (t) => {
   const firstLeader = scene.activeManager;
   scene.cluster.crash(firstLeader);
   const replaced = () => scene.activeManager !== '' && scene.activeManager !== firstLeader;
-  const killed = await scene.secondsUntil('another instance leads', replaced);
-  t.ok(killed < 1, `killed: after ${killed} s`);
+  const failoverSeconds = await scene.secondsUntil('another instance leads', replaced);
+  t.ok(failoverSeconds < 1, `killed: after ${failoverSeconds} s`);
   scene.cluster.restart(firstLeader);
   await scene.advanceSeconds(20);
   const secondLeader = scene.activeManager;
@@ -177,6 +177,6 @@ t.test("with Kubernetes' timings, an exited process is detected as late as a hun
   t.ok(takeover >= 13 && takeover <= 18, `the standby leads after ${takeover} s`);
   await slow.advanceSeconds(15);
   slow.cluster.crash('node-1');
-  await slow.loseNobody(t, 28);
-  await t.resolves(slow.secondsUntil('node-1 is lost', async () => (await slow.lost()).length > 0));
+  await slow.assertNodesStayReady(t, 28);
+  await t.resolves(slow.secondsUntil('node-1 is lost', async () => (await slow.notReadyNodes()).length > 0));
 });

@@ -1,6 +1,6 @@
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { IncidentScene, type ObservedEvent } from '../src/incidents/scene.js';
+import { IncidentCluster, type ObservedEvent } from '../src/incidents/scene.js';
 
 // Compares the incident reports of the history service (history-0) with the events that an independent
 // observer recorded in the simulation.
@@ -18,20 +18,20 @@ const witnessed =
 /** Compares the reports with everything that has happened since `fromMs`. */
 function assertReportsMatchEvents(
   t: Test,
-  scene: IncidentScene,
+  scene: IncidentCluster,
   incidents: readonly Incident[],
   fromMs: number,
   slackMs = witnessMs,
 ): void {
   const observedEvents = scene.observedEvents.filter(({ timeMs }) => timeMs >= fromMs);
   const steps = incidents.flatMap((incident) => incident.steps).filter(({ timeMs }) => timeMs >= fromMs);
-  const isSame = (step: IncidentStep, event: ObservedEvent) =>
+  const matchesEvent = (step: IncidentStep, event: ObservedEvent) =>
     step.kind === event.kind &&
     step.subject === event.subject &&
     Math.abs(step.timeMs - event.timeMs) <= slackMs;
   t.strictSame(
     steps.filter(
-      (step) => witnessed.test(step.kind) && !step.inferred && !observedEvents.some((event) => isSame(step, event)),
+      (step) => witnessed.test(step.kind) && !step.inferred && !observedEvents.some((event) => matchesEvent(step, event)),
     ),
     [],
     'every step happened, and at the reported time',
@@ -47,7 +47,7 @@ function assertReportsMatchEvents(
   const hasStep = (event: ObservedEvent) =>
     steps.some(
       (step) =>
-        isSame(step, event) || (step.inferred && step.kind === event.kind && step.subject === event.subject),
+        matchesEvent(step, event) || (step.inferred && step.kind === event.kind && step.subject === event.subject),
     );
   t.strictSame(
     observedEvents.filter((event) => isReportable(event) && !hasStep(event)),
@@ -71,7 +71,7 @@ function assertReportsMatchEvents(
   t.strictSame(stepsBeforeCause, [], 'no step before its cause');
 }
 
-const mainChain = ({ steps }: Incident) => steps.filter(({ isMain }) => isMain).map(({ kind }) => kind);
+const mainStepKinds = ({ steps }: Incident) => steps.filter(({ isMain }) => isMain).map(({ kind }) => kind);
 const findStep = ({ steps }: Incident, kind: string) => steps.find((step) => step.kind === kind);
 const electionSteps = [
   'raft.preCampaign',
@@ -96,20 +96,20 @@ const evictionSteps = [
 /** Runs a fault, and returns the incidents that have begun since. */
 async function play(
   t: Test,
-  scene: IncidentScene,
+  scene: IncidentCluster,
   injectFault: () => Promise<void>,
   slackMs?: number,
 ): Promise<Incident[]> {
   // Times of steps are rounded.
   const fromMs = scene.nowMs - 1;
   await injectFault();
-  const incidents = await scene.incidents();
+  const incidents = await scene.fetchIncidents();
   assertReportsMatchEvents(t, scene, incidents, fromMs, slackMs);
   // The start of a pause is estimated from the component's periodic ticks, so the reported time can be early.
   return incidents.filter(({ startMs }) => startMs >= fromMs - 1_000);
 }
 
-function only(t: Test, incidents: readonly Incident[]): Incident {
+function expectOneIncident(t: Test, incidents: readonly Incident[]): Incident {
   const [incident] = incidents;
   t.strictSame(
     incidents.slice(1).map(({ title }) => title),
@@ -122,13 +122,13 @@ function only(t: Test, incidents: readonly Incident[]): Incident {
 
 for (const seed of seeds)
   await t.test(`seed ${seed}`, async (t) => {
-    const scene = await IncidentScene.start(seed);
+    const scene = await IncidentCluster.start(seed);
     const { cluster, simulation } = scene;
-    t.strictSame(await scene.incidents(), [], 'the start of a cluster and a rollout are not incidents');
+    t.strictSame(await scene.fetchIncidents(), [], 'the start of a cluster and a rollout are not incidents');
 
     await t.test('the leader crashes', async (t) => {
       const leader = cluster.store.leader() ?? '';
-      const incident = only(
+      const incident = expectOneIncident(
         t,
         await play(t, scene, async () => {
           scene.crash(leader);
@@ -140,7 +140,7 @@ for (const seed of seeds)
         state: 'recovered',
         open: [`${leader} is down`],
       });
-      t.strictSame(mainChain(incident), ['component.ended', 'raft.leaderLost', ...electionSteps]);
+      t.strictSame(mainStepKinds(incident), ['component.ended', 'raft.leaderLost', ...electionSteps]);
       t.equal(findStep(incident, 'raft.elected')?.instance, cluster.store.leader());
       t.strictSame(
         incident.steps.filter(({ causes }) => causes.some(({ inferred }) => inferred)),
@@ -154,14 +154,14 @@ for (const seed of seeds)
         }),
         [],
       );
-      t.match(await scene.incidents(), [
+      t.match(await scene.fetchIncidents(), [
         { id: incident.id, state: 'resolved', recoveredMs: incident.recoveredMs },
       ]);
     });
 
     await t.test('the leader is paused', async (t) => {
       const leader = cluster.store.leader() ?? '';
-      const incident = only(
+      const incident = expectOneIncident(
         t,
         await play(t, scene, async () => {
           simulation.pause(leader);
@@ -179,13 +179,13 @@ for (const seed of seeds)
     });
 
     await t.test('a node crashes and recovers', async (t) => {
-      const incident = only(
+      const incident = expectOneIncident(
         t,
         await play(t, scene, async () => {
           scene.crash('node-1');
           cluster.machines.get('node-1')?.powerOff();
           await scene.advanceSeconds(3);
-          t.match((await scene.incidents()).at(-1), {
+          t.match((await scene.fetchIncidents()).at(-1), {
             state: 'ongoing',
             open: ['node-1 is down', 'node-1 still counts as Ready'],
           });
@@ -193,7 +193,7 @@ for (const seed of seeds)
         }),
       );
       t.equal(incident.state, 'recovered');
-      t.strictSame(mainChain(incident), ['component.ended', 'node.missed', ...evictionSteps]);
+      t.strictSame(mainStepKinds(incident), ['component.ended', 'node.missed', ...evictionSteps]);
       t.match(findStep(incident, 'node.lost')?.wait, {
         setting: '--node-restart-grace-period-ms',
         value: '5 s',
@@ -206,7 +206,7 @@ for (const seed of seeds)
         scene.restart('node-1');
         await scene.advanceSeconds(15);
       });
-      t.equal((await scene.incidents()).at(-1)?.state, 'resolved');
+      t.equal((await scene.fetchIncidents()).at(-1)?.state, 'resolved');
     });
 
     await t.test('history-0 is disconnected', async (t) => {
@@ -216,7 +216,7 @@ for (const seed of seeds)
         simulation.network.heal();
         await scene.advanceSeconds(15);
       });
-      t.match(only(t, incidents), {
+      t.match(expectOneIncident(t, incidents), {
         title: 'history-0 stopped responding',
         state: 'resolved',
         effect: { caveats: [/^Not fully observed/] },
@@ -246,9 +246,9 @@ for (const seed of seeds)
           `${activeInstance} (the active one) went down: resolved`,
         ],
       );
-      const [nodeIncident, , manager] = incidents;
-      if (nodeIncident === undefined || manager === undefined) return;
-      t.strictSame(mainChain(nodeIncident), ['component.silent', ...evictionSteps]);
+      const [nodeIncident, , managerIncident] = incidents;
+      if (nodeIncident === undefined || managerIncident === undefined) return;
+      t.strictSame(mainStepKinds(nodeIncident), ['component.silent', ...evictionSteps]);
       t.match(findStep(nodeIncident, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
       t.not(
         findStep(nodeIncident, 'pod.evicted')?.instance,
@@ -256,12 +256,12 @@ for (const seed of seeds)
         'the new controller-manager leader evicts the pod',
       );
       t.equal(findStep(nodeIncident, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
-      t.strictSame(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
+      t.strictSame(mainStepKinds(managerIncident), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });
 
     await t.test('the active scheduler is paused', async (t) => {
       const activeInstance = scene.leaderOf('scheduler');
-      const incident = only(
+      const incident = expectOneIncident(
         t,
         await play(t, scene, async () => {
           simulation.pause(activeInstance);
@@ -270,7 +270,7 @@ for (const seed of seeds)
           await scene.advanceSeconds(10);
         }),
       );
-      t.strictSame(mainChain(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
+      t.strictSame(mainStepKinds(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
       t.match(findStep(incident, 'lease.holderLost')?.wait, { setting: 'leaseDurationSeconds', value: '15 s' });
       t.equal(findStep(incident, 'lease.acquired')?.instance, scene.leaderOf('scheduler'));
       t.equal(findStep(incident, 'lease.lost')?.instance, activeInstance);
@@ -278,12 +278,12 @@ for (const seed of seeds)
 
     await t.test('the store loses its majority', async (t) => {
       const followers = cluster.store.members().filter((name) => name !== cluster.store.leader());
-      const incident = only(
+      const incident = expectOneIncident(
         t,
         await play(t, scene, async () => {
           for (const name of followers) scene.crash(name);
           await scene.advanceSeconds(20);
-          t.match((await scene.incidents()).at(-1), { state: 'ongoing', recoveredMs: undefined });
+          t.match((await scene.fetchIncidents()).at(-1), { state: 'ongoing', recoveredMs: undefined });
           for (const name of followers) scene.restart(name);
           await scene.advanceSeconds(25);
         }),
@@ -295,17 +295,17 @@ for (const seed of seeds)
     });
 
     await t.test('both apiservers crash', async (t) => {
-      const incident = only(
+      const incident = expectOneIncident(
         t,
         await play(t, scene, async () => {
           for (const name of ['apiserver-0', 'apiserver-1']) scene.crash(name);
           await scene.advanceSeconds(3);
-          t.equal((await scene.incidents()).at(-1)?.state, 'ongoing');
+          t.equal((await scene.fetchIncidents()).at(-1)?.state, 'ongoing');
           for (const name of ['apiserver-0', 'apiserver-1']) scene.restart(name);
           await scene.advanceSeconds(10);
         }),
       );
       t.match(incident, { title: /^apiserver-\d and apiserver-\d went down$/, state: 'resolved' });
-      t.strictSame(mainChain(incident), ['component.ended', 'component.started', 'component.ready']);
+      t.strictSame(mainStepKinds(incident), ['component.ended', 'component.started', 'component.ready']);
     });
   });

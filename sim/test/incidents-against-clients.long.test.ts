@@ -55,7 +55,7 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     },
   ]);
   // Deliberate bugs in the history service, each with the name of the check that must detect it.
-  const noticedBy: readonly (readonly [HistoryBug, RegExp])[] = [
+  const checksByBug: readonly (readonly [HistoryBug, RegExp])[] = [
     ['recoveryAtRepair', /^workedAgain/m],
     ['outageBeginsLate', /^toldWrites/m],
     ['majorityOfAll', /^trueSteps/m],
@@ -69,6 +69,6 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     [],
     'a restart changes no incident',
   );
-  for (const [bug, checkPattern] of noticedBy)
+  for (const [bug, checkPattern] of checksByBug)
     t.match(findMismatches(truth, await trial.retold(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
 });

@@ -10,7 +10,7 @@ t.test('one pod name on two nodes violates the identity check until a machine fa
   );
   const violations: (string | undefined)[] = [];
   for (const [uid, machine] of machines) {
-    machine.onStart = () => violations.push(checkNoDuplicatePods(machines)?.message);
+    machine.onContainerStart = () => violations.push(checkNoDuplicatePods(machines)?.message);
     const sandbox = machine.RunPodSandbox({
       uid,
       namespace: 'default',

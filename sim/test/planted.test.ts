@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { controllerBugs, historyBugs, type PlantedBug, plant, storeBugs } from '../src/planted/bugs.js';
-import { importWith } from '../src/planted/load.adapter.js';
+import { importWithBug } from '../src/planted/load.adapter.js';
 
 const bugsByService: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
   ['@kubelab/etcd-raft', storeBugs],
@@ -31,9 +31,9 @@ t.test('an edit that no longer matches the code is reported', async (t) => {
 
 t.test('planting a bug in a service leaves the plain import of that service unchanged', async (t) => {
   const [edit] = storeBugs.followerReadsLocally.edits;
-  const plain = await importWith('@kubelab/etcd-raft/core', undefined);
-  const planted = await importWith('@kubelab/etcd-raft/core', 'followerReadsLocally');
+  const plain = await importWithBug('@kubelab/etcd-raft/core', undefined);
+  const planted = await importWithBug('@kubelab/etcd-raft/core', 'followerReadsLocally');
   t.notOk(String(plain.Raft).includes(edit.replace));
   t.ok(String(planted.Raft).includes(edit.replace));
-  t.equal(await importWith('@kubelab/etcd-raft/core', undefined), plain);
+  t.equal(await importWithBug('@kubelab/etcd-raft/core', undefined), plain);
 });

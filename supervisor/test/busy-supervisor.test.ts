@@ -15,14 +15,14 @@ function createContext(simulation: Simulation, host: string) {
 }
 
 /** Returns the status or the error that a command receives within this time. */
-async function outcomeWithin(simulation: Simulation, untilMs: number, containers = false): Promise<unknown> {
+async function requestStatusWithin(simulation: Simulation, untilMs: number, containers = false): Promise<unknown> {
   let outcome: unknown;
-  const keep = (result: unknown) => {
+  const saveOutcome = (result: unknown) => {
     outcome = result;
   };
   connectSupervisor(createContext(simulation, 'command'), { ...cluster, containers }, tls)
     .status()
-    .then(keep, keep);
+    .then(saveOutcome, saveOutcome);
   await simulation.run({ untilMs });
   return outcome;
 }
@@ -33,24 +33,24 @@ t.test('a supervisor whose handshake takes 2.4 s does not count as absent', asyn
   const unary = { 'supervisor.status': async () => ({ head: status, payload: noBytes }) };
   void serveWire(createContext(simulation, address.host), { address, tls, services: [{ unary }] });
   simulation.network.setFaults('command', address.host, { delayMs: 800 });
-  t.strictSame(await outcomeWithin(simulation, 10_000), status);
+  t.strictSame(await requestStatusWithin(simulation, 10_000), status);
 });
 
 t.test('a supervisor that is not listening is reported as absent after 2 s', async (t) => {
-  t.type(await outcomeWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisor);
+  t.type(await requestStatusWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisor);
 });
 
 t.test('a supervisor container that never responds is reported as absent after 4 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { host } = supervisorAddress({ ...cluster, containers: true });
   simulation.network.setFaults('command', host, { blocked: true });
-  t.type(await outcomeWithin(simulation, 4_100, true), NoSupervisor);
+  t.type(await requestStatusWithin(simulation, 4_100, true), NoSupervisor);
 });
 
 t.test('a supervisor process that never responds is not reported as absent', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   simulation.network.setFaults('command', address.host, { blocked: true });
-  t.match(await outcomeWithin(simulation, 30_000), { message: /is running, but .* not responding/ });
+  t.match(await requestStatusWithin(simulation, 30_000), { message: /is running, but .* not responding/ });
 });
 
 t.test('a control request is delivered exactly once, even if the handshake takes 9 s', async (t) => {

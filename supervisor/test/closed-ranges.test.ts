@@ -12,100 +12,100 @@ import { blockRanges, releaseRanges } from '../src/processes/closed-ranges.js';
 import {
   blockRangesScript,
   countIcmpErrors,
-  namespace,
+  createNetworkNamespace,
   readProjectFile,
   sysctlsOf,
   twoMachines,
 } from './two-machines.js';
 
 async function testContainerCluster(t: Test) {
-  const { firstMachine, secondMachine, leaving } = await twoMachines(t);
+  const { firstMachine, secondMachine, countLeaks } = await twoMachines(t);
   const { clusterCidr, serviceCidr, loadBalancerCidr } = containerRanges;
   const addresses = [clusterCidr, serviceCidr, loadBalancerCidr].map((range) =>
     range.replace('0.0/16', '2.7'),
   );
-  t.equal(leaving(...addresses), 3, 'the counter works');
+  t.equal(countLeaks(...addresses), 3, 'the counter works');
   const withoutCapabilities = `setpriv --bounding-set=-net_admin --inh-caps=-all '${blockRangesScript}'`;
   t.throws(() => firstMachine.run(withoutCapabilities), 'a component without NET_ADMIN has to wait');
   firstMachine.run(`'${blockRangesScript}'; ${withoutCapabilities}`);
-  t.equal(leaving(...addresses), 0);
-  t.equal(leaving('198.51.100.1'), 1, 'other networks are still reached');
+  t.equal(countLeaks(...addresses), 0);
+  t.equal(countLeaks('198.51.100.1'), 1, 'other networks are still reached');
   firstMachine.run('ip route add 10.244.2.0/24 via 192.0.2.2');
-  t.equal(leaving('10.244.2.7'), 0, 'nothing leaves through a node that has just started');
+  t.equal(countLeaks('10.244.2.7'), 0, 'nothing leaves through a node that has just started');
   secondMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
-  t.equal(leaving('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
+  t.equal(countLeaks('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
 }
 
 async function testIcmpErrors(t: Test) {
-  const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, countLeaks } = await twoMachines(t);
   countIcmpErrors(router);
   firstMachine.run(
     `'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
-  t.ok(leaving('10.244.2.7') > 0, 'the counter works');
+  t.ok(countLeaks('10.244.2.7') > 0, 'the counter works');
   for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('docker-compose.yml'));
   firstMachine.run(`ip route flush type unreachable; '${blockRangesScript}'`);
-  t.equal(leaving('10.244.2.8', '10.244.2.9'), 0);
+  t.equal(countLeaks('10.244.2.8', '10.244.2.9'), 0);
   secondMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
-  t.equal(leaving('10.244.2.7'), 1, 'a node that has started forwards the packets');
+  t.equal(countLeaks('10.244.2.7'), 1, 'a node that has started forwards the packets');
 }
 
 async function testInterruptedScript(t: Test) {
-  const { firstMachine, secondMachine, leaving } = await twoMachines(t);
+  const { firstMachine, secondMachine, countLeaks } = await twoMachines(t);
   firstMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
   // Stops the script right after it has installed its rules.
   secondMachine.run(`sysctl -w net.ipv4.ip_forward=1
     sh -c 'nft() { command nft "$@"; kill -KILL $$; }; . "$0"' '${blockRangesScript}' || nft list table ip kubelab-hops`);
-  t.equal(leaving('10.244.2.7'), 0);
+  t.equal(countLeaks('10.244.2.7'), 0);
 }
 
 async function testResponsePackets(t: Test) {
-  const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, countLeaks } = await twoMachines(t);
   countIcmpErrors(router);
   firstMachine.run(`${sysctlsOf('docker-compose.yml')}; '${blockRangesScript}'
     ip addr add 10.244.1.5 dev lo; ip route add 192.0.2.2 dev eth0 src 10.244.1.5`);
-  t.equal(leaving('192.0.2.2'), 1, 'the counter works');
+  t.equal(countLeaks('192.0.2.2'), 1, 'the counter works');
   secondMachine.run(sysctlsOf('docker-compose.yml'));
-  t.equal(leaving('192.0.2.2'), 0);
+  t.equal(countLeaks('192.0.2.2'), 0);
 }
 
 async function testOtherNetworks(t: Test) {
-  const { firstMachine, secondMachine, leavingFrom } = await twoMachines(t);
+  const { firstMachine, secondMachine, countLeaksFrom } = await twoMachines(t);
   for (const [machine, script] of [
     [firstMachine, blockRangesScript],
     [secondMachine, join(blockRangesScript, '../compose/raise-ttl.sh')],
   ] as const) {
     machine.run(sysctlsOf('docker-compose.yml'));
-    t.equal(leavingFrom(machine, ['198.51.100.1']), 0);
+    t.equal(countLeaksFrom(machine, ['198.51.100.1']), 0);
     machine.run(`'${script}'; '${script}'`);
-    t.equal(leavingFrom(machine, ['198.51.100.1']), 1, script);
+    t.equal(countLeaksFrom(machine, ['198.51.100.1']), 1, script);
   }
 }
 
 async function testSwarm(t: Test) {
-  const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, countLeaks } = await twoMachines(t);
   countIcmpErrors(router);
   for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('deploy/swarm/stack.yml'));
   firstMachine.run(`'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
-  t.equal(leaving('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
+  t.equal(countLeaks('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
   secondMachine.run(sysctlsOf('deploy/swarm/namespace.yml'));
-  t.ok(leaving('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
+  t.ok(countLeaks('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
   secondMachine.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${blockRangesScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
   t.throws(() => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
 }
 
 async function testDocumentedRoute(t: Test) {
-  const { firstMachine, leaving } = await twoMachines(t);
+  const { firstMachine, countLeaks } = await twoMachines(t);
   const hollowPodIps = ['10.128.0.2', '10.167.15.2'];
-  t.equal(leaving(...hollowPodIps), 2, 'the counter works');
+  t.equal(countLeaks(...hollowPodIps), 2, 'the counter works');
   firstMachine.run(/`sudo (ip route .*?)`/.exec(readProjectFile('docs/reference/ports.md'))?.[1] ?? 'false');
-  t.equal(leaving(...hollowPodIps), 0);
+  t.equal(countLeaks(...hollowPodIps), 0);
 }
 
 async function testProcessCluster(t: Test) {
-  const { firstMachine, leaving, leavingFrom } = await twoMachines(t);
+  const { firstMachine, countLeaks, countLeaksFrom } = await twoMachines(t);
   const real = createRealWorld({ host: 'test' });
   const run: World['processes']['run'] = (options) =>
     real.processes.run({
@@ -127,36 +127,36 @@ async function testProcessCluster(t: Test) {
   for (const starting of [cluster, sameRangesCluster]) await blockRanges(world, starting);
   await releaseRanges(world, sameRangesCluster);
   t.equal(
-    leaving('10.64.2.7', '10.96.0.10'),
+    countLeaks('10.64.2.7', '10.96.0.10'),
     0,
     'the ranges stay blocked after another cluster with the same ranges stops',
   );
   t.match(routes(), 'fd6b:7562:6500::/48');
   for (const stopping of [cluster, cluster]) await releaseRanges(world, stopping);
   t.equal(routes(), '');
-  t.equal(leaving('10.64.2.7'), 1, 'the counter works');
+  t.equal(countLeaks('10.64.2.7'), 1, 'the counter works');
 
-  const joinable = { ...cluster, runtime: 'process', advertiseAddress: '192.0.2.1' } as const;
-  await blockRanges(world, joinable);
-  t.equal(leaving('10.64.128.7'), 0, 'the process runtime blocks the pod range of joined nodes');
-  await releaseRanges(world, joinable);
+  const joinableCluster = { ...cluster, runtime: 'process', advertiseAddress: '192.0.2.1' } as const;
+  await blockRanges(world, joinableCluster);
+  t.equal(countLeaks('10.64.128.7'), 0, 'the process runtime blocks the pod range of joined nodes');
+  await releaseRanges(world, joinableCluster);
   t.equal(routes(), '');
 
-  const mixed = { ...cluster, hollowNodes: 259 };
+  const hollowCluster = { ...cluster, hollowNodes: 259 };
   const rules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
-  for (const starting of [mixed, mixed]) await blockRanges(world, starting);
-  t.equal(leaving('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
-  const pod = await namespace(t);
+  for (const starting of [hollowCluster, hollowCluster]) await blockRanges(world, starting);
+  t.equal(countLeaks('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
+  const pod = await createNetworkNamespace(t);
   firstMachine.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);
   pod.run(`ip link set eth0 up; ip addr add 10.64.1.2/24 dev eth0; ip route add default via 10.64.1.1
     echo >/dev/tcp/10.64.1.1/9 || :`);
   t.equal(
-    leavingFrom(pod, ['10.128.0.2', '10.128.255.2', '10.129.2.2']),
+    countLeaksFrom(pod, ['10.128.0.2', '10.128.255.2', '10.129.2.2']),
     0,
     'packets from a real pod to hollow pods do not leak',
   );
-  t.equal(leavingFrom(pod, ['10.129.3.2']), 1, 'no hollow node has this address');
-  await releaseRanges(world, mixed);
+  t.equal(countLeaksFrom(pod, ['10.129.3.2']), 1, 'no hollow node has this address');
+  await releaseRanges(world, hollowCluster);
   t.equal(firstMachine.run('ip rule'), rules);
 }
 

@@ -37,13 +37,13 @@ t.test(
     );
     for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
       if (service === 'set-up' || service === 'supervisor') continue;
-      const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
+      const identity = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
       const keyMounts = volumes.filter((volume) => volume.startsWith('pki'));
-      if (!identities.has(owner)) t.strictSame(keyMounts, [], service);
-      else t.match(keyMounts, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
+      if (!identities.has(identity)) t.strictSame(keyMounts, [], service);
+      else t.match(keyMounts, [new RegExp(`^pki-${identity}:/(state/)?pki:ro$`)], service);
       const requested = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
       t.strictSame(
-        requested.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),
+        requested.filter((file) => file !== `${identity}.peers.json` && !identities.get(identity)?.includes(file)),
         [],
         `${service} has its files`,
       );

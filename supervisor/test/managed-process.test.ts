@@ -141,8 +141,8 @@ t.test('a crash counts as a restart, and a manual restart does not', async (t) =
 t.test('an exit because of lost data is recorded with its remedy', async (t) => {
   const { tracer } = silentTelemetry(createRealWorld({ host: 'supervisor' }), 'cli', 'supervisor');
   const stepCalls = t.capture(tracer, 'recordStep');
-  const lost = "the log is damaged. 'kubelab replace NAME' makes it a new member";
-  for (const error of [undefined, 'the port is in use', lost]) recordDataLoss(tracer, 'etcd-raft-1', error);
+  const dataLossError = "the log is damaged. 'kubelab replace NAME' makes it a new member";
+  for (const error of [undefined, 'the port is in use', dataLossError]) recordDataLoss(tracer, 'etcd-raft-1', error);
   t.match(stepCalls.args(), {
     length: 1,
     0: [{ title: 'etcd-raft-1 lost its data', remedy: 'kubelab replace etcd-raft-1' }],

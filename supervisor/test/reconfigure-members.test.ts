@@ -19,7 +19,7 @@ async function startStore(seed: number): Promise<SimulatedStore> {
 }
 
 /** Writes a key every 200 ms. The returned function stops writing and reports lost acknowledged keys. */
-function keepWriting(store: SimulatedStore) {
+function startWriting(store: SimulatedStore) {
   const client = store.connectClient();
   const acknowledgedKeys: string[] = [];
   let keyCount = 0;
@@ -39,7 +39,7 @@ function keepWriting(store: SimulatedStore) {
     const expectedKeys = [...acknowledgedKeys];
     const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
     const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
-    return { written: expectedKeys.length, lost: expectedKeys.filter((name) => !stored.has(name)) };
+    return { written: expectedKeys.length, lostKeys: expectedKeys.filter((name) => !stored.has(name)) };
   };
 }
 
@@ -50,7 +50,7 @@ t.test(
   async (t) => {
     for (let seed = 1; seed <= seeds; seed += 1) {
       const store = await startStore(seed);
-      const finishWriting = keepWriting(store);
+      const finishWriting = startWriting(store);
       const { random } = store.simulation.world('killer');
       for (const change of [addMember, addMember, remove(0), replace(1), remove(2), replace(4)]) {
         await store.run(store.reconfigurer.accept(change));
@@ -67,13 +67,13 @@ t.test(
         await store.advanceTime(3_000);
       }
       t.strictSame(
-        [store.memberNames, await store.members()],
+        [store.memberNames, await store.listMembers()],
         [memberNames(1, 3, 4), memberNames(1, 3, 4)],
         `seed ${seed}`,
       );
-      const { written, lost } = await finishWriting();
+      const { written, lostKeys } = await finishWriting();
       t.ok(written > 50, `${written} writes`);
-      t.strictSame(lost, []);
+      t.strictSame(lostKeys, []);
     }
   },
 );
@@ -93,11 +93,11 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
     await store.run(store.reconfigurer.accept(change));
     await store.waitForChanges();
   }
-  t.strictSame(await store.members(), memberNames(1));
+  t.strictSame(await store.listMembers(), memberNames(1));
   await t.rejects(store.run(store.reconfigurer.accept(remove(1))), /etcd-raft-1 is the last member/);
   await store.run(store.reconfigurer.accept(addMember));
   await store.waitForChanges();
-  t.strictSame(await store.members(), memberNames(0, 1));
+  t.strictSame(await store.listMembers(), memberNames(0, 1));
 });
 
 t.test('a removal waits if a member fails after it was accepted', async (t) => {
@@ -106,10 +106,10 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
   store.kill('etcd-raft-1');
   await store.advanceTime(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
-  t.strictSame(await store.members(), memberNames(0, 1, 2));
+  t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
   await store.run(store.reconfigurer.accept(replace(1)));
   await store.waitForChanges();
-  t.strictSame(await store.members(), memberNames(1, 2));
+  t.strictSame(await store.listMembers(), memberNames(1, 2));
 });
 
 t.test('without a quorum, all membership changes are refused', async (t) => {
@@ -125,9 +125,9 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   store.brokenMembers.add('etcd-raft-3');
   await store.run(store.reconfigurer.accept(addMember));
   await store.advanceTime(10_000);
-  t.strictSame(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
+  t.strictSame(await store.listMembers(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.run(store.reconfigurer.accept(addMember)), /etcd-raft-3 is still joining/);
   await store.run(store.reconfigurer.accept(remove(3)));
   await store.waitForChanges();
-  t.strictSame(await store.members(), memberNames(0, 1, 2));
+  t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
 });

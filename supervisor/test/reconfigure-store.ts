@@ -8,7 +8,7 @@ import type { ClusterOptions } from '../src/cluster/cluster-options.js';
 import type { InstanceDriver } from '../src/control/reconfigure-contract.js';
 import { connectMembers } from '../src/reconfigure/members.js';
 import { type Reconfigurer, startReconfigurer } from '../src/reconfigure/reconfigurer.js';
-import { namesIn } from '../src/reconfigure/topology.js';
+import { instanceNames } from '../src/reconfigure/topology.js';
 
 const addressOf = (host: string) => ({ host, port: 2380 });
 
@@ -44,7 +44,7 @@ export class SimulatedStore {
   }
 
   get memberNames(): string[] {
-    return namesIn(this.stored, 'etcd-raft');
+    return instanceNames(this.stored, 'etcd-raft');
   }
 
   /** Advances virtual time until `work` settles. */
@@ -77,7 +77,7 @@ export class SimulatedStore {
 
   /** Starts the supervisor, and the members that do not run. */
   up(): void {
-    const machinery: InstanceDriver = {
+    const driver: InstanceDriver = {
       apply: async (cluster) => {
         this.stored = cluster;
       },
@@ -93,7 +93,7 @@ export class SimulatedStore {
       context: this.#createContext('supervisor'),
       tls: operatorTls,
       cluster: this.stored,
-      machinery,
+      driver,
     });
     for (const name of this.memberNames)
       if (this.stored.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name)) this.start(name);
@@ -139,7 +139,7 @@ export class SimulatedStore {
   }
 
   /** Returns etcd's member list, with `?` after learners. */
-  async members(): Promise<string[]> {
+  async listMembers(): Promise<string[]> {
     const addresses = this.memberNames.map((name) => ({ name, listen: addressOf(name) }));
     const client = connectMembers(this.#createContext('reader'), operatorTls, addresses);
     const members = await this.run(client.list().finally(() => client.close()));

@@ -9,10 +9,10 @@ import { tryPortThrough } from '@kubelab/cloud-controller-manager';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
-import { keyOf } from '../src/rootless/contract.js';
+import { addressKey } from '../src/rootless/contract.js';
 import { parseAuthority, serveEgress } from '../src/rootless/egress.adapter.js';
 import { serveOutside } from '../src/rootless/gateway.adapter.js';
-import { findFreeRange, identityMappings, mappingsOf } from '../src/rootless/id-ranges.js';
+import { findFreeRange, identityMappings, subordinateMappings } from '../src/rootless/id-ranges.js';
 import { join as joinSockets } from '../src/rootless/join.adapter.js';
 import { publishedAddresses } from '../src/rootless/published-services.js';
 
@@ -27,13 +27,13 @@ t.test('in the user namespace, the user is root and has their ranges from /etc/s
     '1001:300000:10',
     'ann:5:0',
   ];
-  t.strictSame(mappingsOf(subuid.join('\n'), { name: 'ann', id: 1001 }), [
+  t.strictSame(subordinateMappings(subuid.join('\n'), { name: 'ann', id: 1001 }), [
     { inside: 0, outside: 1001, count: 1 },
     { inside: 1, outside: 100_000, count: 65_536 },
     { inside: 65_537, outside: 300_000, count: 10 },
   ]);
-  t.strictSame(mappingsOf('', { name: undefined, id: 1001 }), [{ inside: 0, outside: 1001, count: 1 }]);
-  t.strictSame(mappingsOf('undefined:1:1', { name: undefined, id: 1 }), [
+  t.strictSame(subordinateMappings('', { name: undefined, id: 1001 }), [{ inside: 0, outside: 1001, count: 1 }]);
+  t.strictSame(subordinateMappings('undefined:1:1', { name: undefined, id: 1 }), [
     { inside: 0, outside: 1, count: 1 },
   ]);
 });
@@ -62,7 +62,7 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
     ...(spec === undefined ? {} : { spec }),
     status: { loadBalancer: { ingress } },
   });
-  const addressKeys = (object: Service) => publishedAddresses(object).map(keyOf);
+  const addressKeys = (object: Service) => publishedAddresses(object).map(addressKey);
   const port = { port: 80, nodePort: 30_080 };
   t.strictSame(addressKeys(makeService({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
   t.strictSame(
@@ -117,13 +117,13 @@ t.test('a client that closes its sending side first receives the whole response'
   });
   const port = await listenOnFreePort(target);
   // Like a server that is received over IPC, this server starts without allowHalfOpen.
-  const outside = createServer();
-  const stopForwarding = serveOutside(world, outside, { host: '127.0.0.1', port });
-  const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1', allowHalfOpen: true });
+  const hostSocket = createServer();
+  const stopForwarding = serveOutside(world, hostSocket, { host: '127.0.0.1', port });
+  const client = connect({ port: await listenOnFreePort(hostSocket), host: '127.0.0.1', allowHalfOpen: true });
   client.end(Buffer.alloc(3_000_000));
   t.equal(await readUntilClose(client), '3000000');
   target.close();
-  const refusedClient = connect({ port: listeningPort(outside), host: '127.0.0.1' });
+  const refusedClient = connect({ port: listeningPort(hostSocket), host: '127.0.0.1' });
   t.equal(await readUntilClose(refusedClient), 'ECONNRESET', 'the client is reset if the target is not listening');
   stopForwarding();
 });
@@ -131,9 +131,9 @@ t.test('a client that closes its sending side first receives the whole response'
 t.test('a connection outlives its published port', async (t) => {
   const target = createServer((socket) => socket.pipe(socket));
   t.teardown(() => target.close());
-  const outside = createServer();
-  const stopForwarding = serveOutside(world, outside, { host: '127.0.0.1', port: await listenOnFreePort(target) });
-  const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1' });
+  const hostSocket = createServer();
+  const stopForwarding = serveOutside(world, hostSocket, { host: '127.0.0.1', port: await listenOnFreePort(target) });
+  const client = connect({ port: await listenOnFreePort(hostSocket), host: '127.0.0.1' });
   await once(target, 'connection');
   stopForwarding();
   t.equal(await readUntilClose(client.end('still open')), 'still open');
@@ -145,10 +145,10 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
     await new Promise<void>((resolve) => void socket.bind(0, '127.0.0.1', resolve));
     return socket;
   };
-  const [target, outside] = [await bindUdp(), await bindUdp()];
+  const [target, hostSocket] = [await bindUdp(), await bindUdp()];
   target.on('message', (data, { port }) => target.send(`${data}!`, port, '127.0.0.1'));
-  const { port } = outside.address();
-  const stopForwarding = serveOutside(world, outside, { host: '127.0.0.1', port: target.address().port });
+  const { port } = hostSocket.address();
+  const stopForwarding = serveOutside(world, hostSocket, { host: '127.0.0.1', port: target.address().port });
   const clients = await Promise.all(['a', 'b'].map(bindUdp));
   const responses = clients.map(async (client, at) => {
     const response = once(client, 'message');
@@ -156,7 +156,7 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
     return String((await response)[0]);
   });
   t.strictSame(await Promise.all(responses), ['client 0!', 'client 1!']);
-  const closeEvent = once(outside, 'close');
+  const closeEvent = once(hostSocket, 'close');
   stopForwarding();
   await closeEvent;
   for (const socket of [target, ...clients]) socket.close();

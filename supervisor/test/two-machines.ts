@@ -7,7 +7,7 @@ import type { Test } from 'tap';
 /** The script that makes the pod and Service ranges unreachable in a container. */
 export const blockRangesScript = fileURLToPath(new URL('../../../deploy/close-ranges.sh', import.meta.url));
 
-export async function namespace(t: Test) {
+export async function createNetworkNamespace(t: Test) {
   const namespaceProcess = spawn('unshare', [
     '--net',
     'sh',
@@ -27,7 +27,7 @@ export async function namespace(t: Test) {
  * drops every outbound packet.
  */
 export async function twoMachines(t: Test) {
-  const [router, firstMachine, secondMachine] = await Promise.all([namespace(t), namespace(t), namespace(t)]);
+  const [router, firstMachine, secondMachine] = await Promise.all([createNetworkNamespace(t), createNetworkNamespace(t), createNetworkNamespace(t)]);
   router.run(`ip link add lan up type bridge; ip addr add 192.0.2.254/24 dev lan
     ip link add out up type bridge; ip route add default dev out
     nft 'table ip test { chain out { type filter hook forward priority 0; oifname "out" counter drop; }; }'`);
@@ -38,7 +38,7 @@ export async function twoMachines(t: Test) {
   }
   const packetCount = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
   /** Sends a datagram to each address, and returns how many leaked to the router's external interface. */
-  const leavingFrom = ({ run }: typeof firstMachine, addresses: readonly string[]) => {
+  const countLeaksFrom = ({ run }: typeof firstMachine, addresses: readonly string[]) => {
     const countBefore = packetCount();
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
     return packetCount() - countBefore;
@@ -51,8 +51,8 @@ export async function twoMachines(t: Test) {
     [secondMachine, 254],
   ] as const)
     run(`echo >/dev/tcp/192.0.2.${to}/9 || :`);
-  const leaving = (...addresses: readonly string[]) => leavingFrom(firstMachine, addresses);
-  return { router, firstMachine, secondMachine, leaving, leavingFrom };
+  const countLeaks = (...addresses: readonly string[]) => countLeaksFrom(firstMachine, addresses);
+  return { router, firstMachine, secondMachine, countLeaks, countLeaksFrom };
 }
 
 /**

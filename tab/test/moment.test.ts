@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';
-import { limits } from '../src/run/inputs.js';
+import { runLimits } from '../src/run/inputs.js';
 import { decodeMoment, encodeMoment, type Moment, momentLengthMax } from '../src/run/moment.js';
 
 const moment: Moment = {
@@ -19,17 +19,17 @@ const moment: Moment = {
     { atUs: 9_000_001, input: { type: 'drop', message: 12 } },
   ],
 };
-const linkWith = (json: string) =>
+const makeLink = (json: string) =>
   `1~1.2.3~abcd1234~7~9000001~~${deflateRawSync(json).toString('base64url')}`;
 
 t.test('a moment needs no escapes in a URL, and survives a round trip', async (t) => {
   t.match(encodeMoment(moment), /^[\w.~-]+$/);
   t.strictSame(decodeMoment(encodeMoment(moment)), moment);
-  const text = randomBytes(limits.inputBytesMax)
+  const text = randomBytes(runLimits.inputBytesMax)
     .toString('base64')
-    .slice(0, limits.inputBytesMax - 50);
-  const largest: Moment = { ...moment, inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }] };
-  t.equal(encodeMoment(decodeMoment(encodeMoment(largest))).length, encodeMoment(largest).length);
+    .slice(0, runLimits.inputBytesMax - 50);
+  const largestMoment: Moment = { ...moment, inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }] };
+  t.equal(encodeMoment(decodeMoment(encodeMoment(largestMoment))).length, encodeMoment(largestMoment).length);
 });
 
 t.test('a link that was truncated anywhere is refused', async (t) => {
@@ -49,14 +49,14 @@ t.test('invalid inputs are refused', async (t) => {
     '[[0,{"type":"request","method":"POST","url":"/dashboard/token","headers":{}}]]',
     '[[0,{"type":"call","component":"a","method":"b","head":null}]]',
   ];
-  for (const json of wrong) t.throws(() => decodeMoment(linkWith(json)), /damaged/, json);
+  for (const json of wrong) t.throws(() => decodeMoment(makeLink(json)), /damaged/, json);
 });
 
 t.test('a link that exceeds a limit gets an error that names the limit', async (t) => {
-  const many = Array(limits.inputsMax + 1).fill([0, { type: 'cancel', of: 0 }]);
-  t.throws(() => decodeMoment(linkWith(JSON.stringify(many))), /5000 inputs/);
-  t.throws(() => decodeMoment(linkWith(' '.repeat(5e6))), /512 KiB/);
+  const tooManyInputs = Array(runLimits.inputsMax + 1).fill([0, { type: 'cancel', of: 0 }]);
+  t.throws(() => decodeMoment(makeLink(JSON.stringify(tooManyInputs))), /5000 inputs/);
+  t.throws(() => decodeMoment(makeLink(' '.repeat(5e6))), /512 KiB/);
   t.throws(() => decodeMoment('1'.repeat(momentLengthMax + 1)), /1000000 characters/);
-  t.throws(() => decodeMoment(encodeMoment({ ...moment, atUs: limits.runUsMax + 1 })), /4 hours/);
+  t.throws(() => decodeMoment(encodeMoment({ ...moment, atUs: runLimits.runUsMax + 1 })), /4 hours/);
   t.throws(() => decodeMoment('2~anything'), /newer version/);
 });

@@ -3,20 +3,20 @@ import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
-const onNode = (nodeName: string) =>
+const pinToNodeFlag = (nodeName: string) =>
   `--overrides='${JSON.stringify({ spec: { nodeName, tolerations: [{ operator: 'Exists' }] } })}'`;
 
 await sh(
-  `kubectl run web --image=nginx --labels=role=primary ${onNode('node-1')}; kubectl expose pod web --port=80`,
+  `kubectl run web --image=nginx --labels=role=primary ${pinToNodeFlag('node-1')}; kubectl expose pod web --port=80`,
 );
 await sh(
-  `kubectl run client --image=busybox ${onNode('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
+  `kubectl run client --image=busybox ${pinToNodeFlag('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
 );
 await advanceTime(run, 4_000);
 const podIp = (await sh('kubectl get pod web -o jsonpath={.status.podIP}')).trim();
 const fetchFromClient = (host: string) => sh(`kubectl exec client -- wget -qO- -T 1 ${host}`);
 
-for (const [command, losesNode] of [
+for (const [command, makesNodeNotReady] of [
   ['pause role=primary', false],
   ['isolate pod/web', false],
   ['partition node-1 / node-2 --whole-node', false],
@@ -27,7 +27,7 @@ for (const [command, losesNode] of [
   t.test(`${command} makes the pod unreachable until healed`, async (t) => {
     t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
     for (const host of ['web', podIp]) t.match(await fetchFromClient(host), /timed out/, host);
-    if (losesNode) {
+    if (makesNodeNotReady) {
       await advanceTime(run, 20_000);
       t.match(
         await sh('kubectl get node node-1'),
@@ -38,7 +38,7 @@ for (const [command, losesNode] of [
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }
     t.match(await shell(run, 'kubelab chaos heal'), { code: 0 });
-    await advanceTime(run, losesNode ? 12_000 : 500);
+    await advanceTime(run, makesNodeNotReady ? 12_000 : 500);
     for (const host of ['web', podIp]) t.match(await fetchFromClient(host), 'Welcome to nginx', host);
   });
 }

@@ -84,7 +84,7 @@ const pvcSpec = {
 };
 
 /** Commands that create broken StatefulSets, a DaemonSet, a CronJob and a PVC. */
-export const otherKinds = [
+export const breakOtherKinds = [
   workload('StatefulSet', 'undone'),
   workload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),
   workload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),

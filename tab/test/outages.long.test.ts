@@ -1,5 +1,5 @@
 import t from 'tap';
-import { deployApplication, otherKinds, outageCases } from './outage-cases.js';
+import { deployApplication, breakOtherKinds, outageCases } from './outage-cases.js';
 import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun();
@@ -12,7 +12,7 @@ const cases = Object.entries(outageCases).filter(
   ([name]) => process.env.KUBELAB_OUTAGES === 'all' || sample.includes(name),
 );
 
-async function incidentsIn(namespace: string) {
+async function listIncidents(namespace: string) {
   const incidents: { id: number; title: string; state: string }[] = JSON.parse(
     await sh('kubelab incidents -o json'),
   );
@@ -21,7 +21,7 @@ async function incidentsIn(namespace: string) {
 
 async function reportsIn(namespace: string): Promise<string> {
   let text = '';
-  for (const { id } of await incidentsIn(namespace)) text += await sh(`kubelab incidents ${id} --all`);
+  for (const { id } of await listIncidents(namespace)) text += await sh(`kubelab incidents ${id} --all`);
   return text.replace(/\s+/g, ' ');
 }
 
@@ -44,7 +44,7 @@ t.test(
       const report = await reportsIn(name);
       // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')
-        t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
+        t.equal((await listIncidents(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
       for (const text of tells) for (const output of [whyOutput, report]) t.match(output, text, `${name}: ${text}`);
       t.notMatch(
         whyOutput + report,
@@ -89,7 +89,7 @@ t.test('an incident is resolved when its cause is fixed, even after history-0 re
     image: 'ongoing',
   }))
     t.strictSame(
-      (await incidentsIn(name)).map((incident) => incident.state),
+      (await listIncidents(name)).map((incident) => incident.state),
       [state],
       name,
     );
@@ -102,7 +102,7 @@ t.test('`kubelab logs` looks for a pod in the namespace of the context', async (
 });
 
 t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PVCs', async (t) => {
-  await sh(otherKinds);
+  await sh(breakOtherKinds);
   for (const [object, expected] of Object.entries({
     'sts/undone': /-> "missing:2".*has changed since.*kubectl delete pod\/undone-0/s,
     'sts/canary': /0 of 1 updated: its partition/,

@@ -58,7 +58,7 @@ async function readEverything(page: FakeDashboard): Promise<string[]> {
 t.test('reads, watches and speed changes do not affect the simulation', async (t) => {
   const page = openDashboard(t);
   await page.call('setSpeed', 5);
-  const live = page.socket('/dashboard/live', { contents: true });
+  const liveOutput = page.socket('/dashboard/live', { contents: true });
   const watch = page.socket('/api/v1/pods?watch=true');
   for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow'])
     page.socket(streamUrl(method), {});
@@ -90,8 +90,8 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   t.strictSame(await readEverything(page), [], 'all reads work during a pause');
   t.equal((await logResponse).status, 200);
   t.match(watch(), '"phase":"Running"');
-  await eventually(() => live().includes('"traffic"') && live().includes('"raft"'));
-  t.strictSame(page.labels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
+  await eventually(() => liveOutput().includes('"traffic"') && liveOutput().includes('"raft"'));
+  t.strictSame(page.inputLabels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
 
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
@@ -128,12 +128,12 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   const replayedEvents = replayedDashboard.socket(streamUrl('scenario.run'), head);
   await eventually(() => replayedEvents() !== '');
   t.equal(replayedEvents(), events());
-  t.equal(replayedDashboard.labels.length, 1, 'the lab is not started twice');
+  t.equal(replayedDashboard.inputLabels.length, 1, 'the lab is not started twice');
   await page.reload();
   const reloadedEvents = page.socket(streamUrl('scenario.run'), head);
   await eventually(() => reloadedEvents() !== '');
   t.equal(reloadedEvents(), events(), 'a worker that outlives the reload repeats the events');
-  t.strictSame(page.labels, replayedDashboard.labels, 'the reload has not stopped the lab');
+  t.strictSame(page.inputLabels, replayedDashboard.inputLabels, 'the reload has not stopped the lab');
 });
 
 t.test('a link from another version shows a notice, and its replay can be stopped', async (t) => {

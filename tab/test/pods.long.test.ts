@@ -19,7 +19,7 @@ function createPod(name: string, container: object, spec: object = {}): Promise<
 
 const withEnv = (name: string, value: string) => ({ env: [{ name, value }] });
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
-const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+const dataMount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
 
 t.test('simulated pods fail for the same reasons as real pods', async (t) => {
   await createPod('tag', { image: 'nginx:1.161' });
@@ -33,7 +33,7 @@ t.test('simulated pods fail for the same reasons as real pods', async (t) => {
   await createPod('secret', { envFrom: [{ secretRef: { name: 'keys' } }] });
   await createPod(
     'volume',
-    { image: 'kubelab/web', args: ['/data'], ...mount },
+    { image: 'kubelab/web', args: ['/data'], ...dataMount },
     { volumes: [{ name: 'data', configMap: { name: 'site' } }] },
   );
   await createPod('command', { command: ['nope'] });
@@ -105,7 +105,7 @@ t.test('pods survive a kubelet failure, and PVCs survive a machine failure', asy
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
   await createPod(
     'diary',
-    { ...scriptContainer('echo start >> /data/index.html; httpd -f -h /data'), ...mount },
+    { ...scriptContainer('echo start >> /data/index.html; httpd -f -h /data'), ...dataMount },
     { volumes, tolerations: [{ operator: 'Exists' }] },
   );
   await sh('kubectl wait --for=condition=Ready pod/diary');
@@ -130,7 +130,7 @@ t.test('a pod reads an image as a volume, and a variable from a file', async (t)
     },
     {
       restartPolicy: 'Never',
-      initContainers: [{ name: 'init', ...scriptContainer(`echo "WHO='Ann'" > /data/env`), ...mount }],
+      initContainers: [{ name: 'init', ...scriptContainer(`echo "WHO='Ann'" > /data/env`), ...dataMount }],
       volumes: [
         { name: 'data', emptyDir: {} },
         { name: 'site', image: { reference: 'httpd' } },

@@ -1,11 +1,11 @@
 import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
-import { limits } from '../src/run/inputs.js';
+import { runLimits } from '../src/run/inputs.js';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
 import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun(3);
-const leaders = () => run.cluster.processes.filter((member) => member.status().role === 'leader');
+const currentLeaders = () => run.cluster.processes.filter((member) => member.status().role === 'leader');
 
 async function stepTo(kind: string): Promise<PendingMessage> {
   for (;;) {
@@ -21,7 +21,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
   const vote = await stepTo('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
-  t.equal(leaders().length, 0);
+  t.equal(currentLeaders().length, 0);
   const momentBefore = run.moment();
   await run.apply({ type: 'drop', message: vote.id });
   const nextVote = await stepTo('RequestVoteReply');
@@ -30,7 +30,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   t.match(delivered, [{ id: nextVote.id }]);
   t.match(pending[0], { from: nextVote.to, kind: 'AppendEntries' });
   t.strictSame(
-    leaders().map(({ definition }) => definition.name),
+    currentLeaders().map(({ definition }) => definition.name),
     [nextVote.to],
   );
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
@@ -69,7 +69,7 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
 t.test('an input that is too large for a link is refused', async (t) => {
   const momentBefore = run.moment();
   await t.rejects(
-    run.apply({ type: 'file', name: 'large', text: 'x'.repeat(limits.inputBytesMax) }),
+    run.apply({ type: 'file', name: 'large', text: 'x'.repeat(runLimits.inputBytesMax) }),
     /512 KiB/,
   );
   t.strictSame(run.moment(), momentBefore);

@@ -7,7 +7,7 @@ import { mutatedPrintfScript, printfScript } from './shell-subset/printf-grammar
 import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
 import { mutatedSedScript, sedScript } from './shell-subset/sed-grammar.js';
 import { mutatedShellScript, shellScript } from './shell-subset/sh-grammar.js';
-import { inputFiles } from './shell-subset/text-grammar.js';
+import { randomInputFiles } from './shell-subset/text-grammar.js';
 
 interface Suite {
   readonly name: string;
@@ -37,7 +37,7 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
   t.test(`${name}: ${title}`, async (t) => {
     for (let seed = 1; seed <= seedCount; seed++) {
       const choose = new Chooser(seed);
-      const files = inputFiles(choose);
+      const files = randomInputFiles(choose);
       const scripts = Array.from({ length: scriptsPerSeed }, () => generate(choose));
       const realResults = runReal(reference, scripts, t.testdir(files));
       const differences: object[] = [];

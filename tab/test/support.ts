@@ -78,9 +78,9 @@ export async function shell(run: Run, line: string): Promise<{ code: number; out
   const id = await run.apply({ type: 'command', line });
   await advanceUntil(run, () => !run.user.isRunning(id));
   run.shellListeners.delete(listener);
-  const matching = events.filter((event) => event.id === id);
+  const commandEvents = events.filter((event) => event.id === id);
   return {
-    code: matching.find((event) => event.type === 'exit')?.code ?? -1,
-    output: matching.map((event) => (event.type === 'output' ? event.text : '')).join(''),
+    code: commandEvents.find((event) => event.type === 'exit')?.code ?? -1,
+    output: commandEvents.map((event) => (event.type === 'output' ? event.text : '')).join(''),
   };
 }

@@ -18,7 +18,7 @@ import { DashboardServer } from '../src/view/page-server.js';
 export class FakeDashboard {
   readonly server: DashboardServer;
   readonly phases: Phase[] = [];
-  readonly labels: string[] = [];
+  readonly inputLabels: string[] = [];
   elapsedMs = 0;
   output = '';
   readonly #replies: Reply[][] = [];
@@ -29,7 +29,7 @@ export class FakeDashboard {
 
   /** Simulates a page reload during which the Web Worker keeps running. */
   reload(): Promise<void> {
-    this.labels.length = 0;
+    this.inputLabels.length = 0;
     this.output = '';
     return this.server.attach((message) => this.#receive(message));
   }
@@ -71,7 +71,7 @@ export class FakeDashboard {
     if (message.type === 'reply') this.#replies[message.id]?.push(message.reply);
     else if (message.type === 'phase') this.phases.push(message.phase);
     else if (message.type === 'time') this.elapsedMs = message.time.elapsedMs;
-    else if (message.type === 'input') this.labels.push(message.mark.label);
+    else if (message.type === 'input') this.inputLabels.push(message.mark.label);
     else if (message.event.type === 'output') this.output += message.event.text;
   }
 }

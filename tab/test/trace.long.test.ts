@@ -173,22 +173,22 @@ t.test('`kubelab status` does not mistake a slow API for an outage', async (t) =
 });
 
 t.test('elections and the last messages of a component can still be traced after it stops', async (t) => {
-  const linesOf = async (flags: string) =>
+  const readTraceLines = async (flags: string) =>
     (await sh(`kubelab trace ${flags} 2>/dev/null`)).trim().split('\n');
   const leader = (await sh('kubelab which leader')).trim();
-  const firstElection = await linesOf('--kind RequestVote');
+  const firstElection = await readTraceLines('--kind RequestVote');
   await sh(`kubectl create configmap last; kubelab stop ${leader}`);
   await advanceTime(run, 3_000);
-  const elections = await linesOf('--kind RequestVote');
+  const elections = await readTraceLines('--kind RequestVote');
   t.strictSame(elections.slice(0, firstElection.length), firstElection);
   t.match(elections[firstElection.length], / RequestVote {2}term/, 'the new election begins with a request');
   t.match(await sh('kubelab trace --limit 1'), `${leader} is down`);
-  const lastMessage = await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`);
+  const lastMessage = await readTraceLines(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`);
   t.match(lastMessage[0], `${leader} > etcd-raft`);
   await sh('kubelab stop etcd-raft apiserver');
   await advanceTime(run, 1_000);
-  t.strictSame((await linesOf('--kind RequestVote')).slice(0, elections.length), elections);
-  t.strictSame(await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`), lastMessage);
+  t.strictSame((await readTraceLines('--kind RequestVote')).slice(0, elections.length), elections);
+  t.strictSame(await readTraceLines(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`), lastMessage);
   t.match(await sh('kubelab trace --from apiserver --kind "watch pods"'), / watch pods MODIFIED {2}Pod\//);
 });
 

@@ -47,16 +47,16 @@ const policy = (spec: object) =>
   applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
     spec: { podSelector: { matchLabels: { app: 'web' } }, ...spec },
   });
-const ingress = (className: string) =>
+const applyIngress = (className: string) =>
   applyCommand('networking.k8s.io/v1', 'Ingress', 'web', {
     spec: { ingressClassName: className, defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
   });
 const runClient = (name = 'client') =>
   `K run ${name} --image=busybox -- sh -c 'sleep 2; while true; do wget -qO /dev/null web; sleep 1; done'`;
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
-const neverStarts = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 };
+const failingStartupProbe = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 };
 /** Creates a Job whose container fails once, and succeeds if it is restarted in the same pod. */
-const job = (backoffLimit: number, restartPolicy: string) =>
+const applyJob = (backoffLimit: number, restartPolicy: string) =>
   applyCommand('batch/v1', 'Job', 'web', {
     spec: {
       backoffLimit,
@@ -110,7 +110,7 @@ const workload = (kind: string, spec: object, podSpec: object = {}) =>
     },
   });
 const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
-const oneBadPort = [
+const badPortSetUp = [
   applyDeployment('web'),
   applyService('web', { ports: [httpPort, { name: 'admin', port: 81, targetPort: 'admin' }] }),
 ];
@@ -164,7 +164,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     change: [
       patch('deployment web', {
         strategy: { type: 'RollingUpdate' },
-        template: { spec: { containers: [{ name: 'main', startupProbe: neverStarts }] } },
+        template: { spec: { containers: [{ name: 'main', startupProbe: failingStartupProbe }] } },
       }),
     ],
     whyArgs: 'deployment/web',
@@ -180,13 +180,13 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     isHealthy: true,
   },
   'retried-job': {
-    setUp: [job(2, 'OnFailure')],
+    setUp: [applyJob(2, 'OnFailure')],
     whyArgs: 'job/web',
     shows: /has completed.*1 restart/s,
     isHealthy: true,
   },
   'failed-job': {
-    setUp: [job(0, 'Never')],
+    setUp: [applyJob(0, 'Never')],
     whyArgs: 'job/web',
     shows: /has failed.*exit code 3/s,
     incident: /Job failed-job\/web failed.*exited with code 3/s,
@@ -230,7 +230,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: server,
     change: [
       applyDeployment('web', {
-        startupProbe: neverStarts,
+        startupProbe: failingStartupProbe,
       }),
     ],
     shows: /Startup probe failed/,
@@ -274,19 +274,19 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /rollout restart/,
   },
   'one-bad-port': {
-    setUp: [...oneBadPort, runClient()],
+    setUp: [...badPortSetUp, runClient()],
     shows: /cannot be reached on port 81\/TCP/,
     forbiddenOutput: /reached\n|port 80\//,
   },
   'ingress-good-port': {
-    setUp: [...oneBadPort, ingress('other'), setIngressAddress],
+    setUp: [...badPortSetUp, applyIngress('other'), setIngressAddress],
     whyArgs: 'ingress/web',
     shows: /can connect/,
     forbiddenOutput: /problem|81/,
     isHealthy: true,
   },
   'client-good-port': {
-    setUp: [...oneBadPort, runClient()],
+    setUp: [...badPortSetUp, runClient()],
     whyArgs: 'pod/client',
     shows: /is ready/,
     forbiddenOutput: /port 81/,
@@ -381,14 +381,14 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /first has failed.*exit code 2/s,
   },
   'ingress-port': {
-    setUp: [...server, ingress('other'), setIngressAddress],
+    setUp: [...server, applyIngress('other'), setIngressAddress],
     change: [patch('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
     whyArgs: 'ingress/web',
     shows: /has no port 81/,
     incident: /80 -> 81/,
   },
   'other-controller': {
-    setUp: [...server, ingress('other'), setIngressAddress],
+    setUp: [...server, applyIngress('other'), setIngressAddress],
     whyArgs: 'ingress/web',
     shows: /can connect/,
     forbiddenOutput: /no controller/,

@@ -9,37 +9,37 @@ const run = await startRun();
 const sh = (line: string, namespace = 'default') =>
   shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
 
-async function mustSucceed(line: string, namespace?: string): Promise<string> {
+async function runOrThrow(line: string, namespace?: string): Promise<string> {
   const { code, output } = await sh(line, namespace);
   if (code !== 0) throw new Error(`${line}: ${output}`);
   return output;
 }
 
-async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
-  const incidents: IncidentSummary[] = JSON.parse(await mustSucceed('kubelab incidents -o json'));
+async function listIncidents(namespace: string): Promise<IncidentSummary[]> {
+  const incidents: IncidentSummary[] = JSON.parse(await runOrThrow('kubelab incidents -o json'));
   return incidents.filter(({ subjects }) => subjects.some((subject) => subject.includes(`/${namespace}/`)));
 }
 
 async function reportsIn(namespace: string): Promise<string> {
   let text = '';
-  for (const { id } of await incidentsIn(namespace))
-    text += await mustSucceed(`kubelab incidents ${id} -o json`);
+  for (const { id } of await listIncidents(namespace))
+    text += await runOrThrow(`kubelab incidents ${id} -o json`);
   return text;
 }
 
 // These tests come first, because simulated time is cheaper while the cluster has few pods.
 t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
-  await mustSucceed(
+  await runOrThrow(
     ['kubectl create namespace chain', 'sleep 0.1', ...callChainSetUp, 'sleep 8'].join(' && '),
     'chain',
   );
-  const dbPodName = await mustSucceed('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
+  const dbPodName = await runOrThrow('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
   for (const fault of ['pause', 'isolate']) {
-    await mustSucceed(`kubelab chaos inject ${fault} pod/chain/${dbPodName}`);
+    await runOrThrow(`kubelab chaos inject ${fault} pod/chain/${dbPodName}`);
     const output =
       /but a dependency is failing.*connects to Service chain\/db.*because Fault f\d+ is active/s;
     t.match(await sh('kubelab why service/web -n chain'), { code: 1, output }, fault);
-    await mustSucceed('kubelab chaos heal; sleep 6');
+    await runOrThrow('kubelab chaos heal; sleep 6');
     t.match(await sh('kubelab why service/web -n chain'), { code: 0 }, 'after healing');
   }
 });
@@ -54,26 +54,26 @@ async function whyWithinSecond(t: Test, question: string): Promise<{ code: numbe
 
 t.test('`kubelab why` names a paused component and still finishes within a second', async (t) => {
   for (const name of ['history-0', 'chaos-0', 'kube-proxy']) {
-    await mustSucceed(`sleep 2; kubelab pause ${name}`);
+    await runOrThrow(`sleep 2; kubelab pause ${name}`);
     t.match(await whyWithinSecond(t, 'deployment/db'), { code: 0, output: name });
-    await mustSucceed(`kubelab resume ${name}`);
+    await runOrThrow(`kubelab resume ${name}`);
   }
   for (const name of ['apiserver-0', 'scheduler-0', 'scheduler-1']) {
-    await mustSucceed(`kubelab pause ${name}`);
+    await runOrThrow(`kubelab pause ${name}`);
     t.match(await whyWithinSecond(t, 'client'), { code: 0, output: 'was scheduled' }, name);
-    await mustSucceed(`kubelab resume ${name}`);
+    await runOrThrow(`kubelab resume ${name}`);
   }
 });
 
 t.test(
   'without the API, every form of `kubelab why` uses the last known objects, and none reports health',
   async (t) => {
-    await mustSucceed('K get deployment db -o yaml > db.yaml', 'chain');
+    await runOrThrow('K get deployment db -o yaml > db.yaml', 'chain');
     for (const [action, undo, targets, header] of [
       ['stop', 'start', 'etcd-raft-0 etcd-raft-1', /etcd has no quorum.*from apiserver-\d, as of .* ago/s],
       ['pause', 'resume', 'apiserver', /no apiserver responds.*from history-0, as of .* ago/s],
     ] as const) {
-      await mustSucceed(`kubelab ${action} ${targets}; sleep 15`);
+      await runOrThrow(`kubelab ${action} ${targets}; sleep 15`);
       for (const [question, code, output] of [
         ['service/web', 1, /unknown state \(last known: it has 1 ready endpoint/],
         ['deployment/web -o json', 1, /"works": false.*"ageMs": [12]\d{4}\b.*"state": "doubtful"/s],
@@ -85,19 +85,19 @@ t.test(
         t.match(result, { code, output }, `${action} ${targets}: ${question}`);
         t.match(result.output, header);
       }
-      await mustSucceed(`kubelab ${undo} ${targets}; sleep 20`);
+      await runOrThrow(`kubelab ${undo} ${targets}; sleep 20`);
     }
     t.match(await sh('kubelab why deployment/db -n chain'), { code: 0 }, 'after the outage');
-    await mustSucceed('kubectl delete namespace chain --wait=false');
+    await runOrThrow('kubectl delete namespace chain --wait=false');
   },
 );
 
 t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async (t) => {
   const cases = Object.entries(whyCases);
   for (const [name, { setUp }] of cases)
-    await mustSucceed([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
+    await runOrThrow([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
   await advanceTime(run, 13_000);
-  for (const [name, { change = ['true'] }] of cases) await mustSucceed(change.join(' && '), name);
+  for (const [name, { change = ['true'] }] of cases) await runOrThrow(change.join(' && '), name);
   await advanceTime(run, 20_000);
   for (const [name, { whyArgs = 'service/web', shows, forbiddenOutput, incident, isHealthy }] of cases) {
     const { code, output } = await sh(`kubelab why ${whyArgs} -n ${name}`);
@@ -105,7 +105,7 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
     if (forbiddenOutput) t.notMatch(output, forbiddenOutput, `${name}: no misleading diagnosis`);
     if (incident) t.match(await reportsIn(name), incident, `${name}: incident`);
-    if (isHealthy) t.strictSame(await incidentsIn(name), [], `${name}: no incident`);
+    if (isHealthy) t.strictSame(await listIncidents(name), [], `${name}: no incident`);
   }
   t.notMatch(
     await reportsIn('service-link'),
@@ -115,25 +115,25 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
 });
 
 async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
-  const incidentStates = async () => (await incidentsIn('refusing')).map(({ state }) => state);
+  const incidentStates = async () => (await listIncidents('refusing')).map(({ state }) => state);
   const otherNamespaces = Object.keys(whyCases).filter((name) => name !== 'refusing');
-  await mustSucceed(
+  await runOrThrow(
     `kubectl delete namespace --wait=false ${otherNamespaces.join(' ')}; K delete pod client --now`,
     'refusing',
   );
   await advanceTime(run, 35_000);
   t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
-  await mustSucceed('K set env deployment/web PORT-; sleep 10', 'refusing');
+  await runOrThrow('K set env deployment/web PORT-; sleep 10', 'refusing');
   t.strictSame(await incidentStates(), ['ongoing']);
   t.match(await reportsIn('refusing'), 'cannot confirm');
-  await mustSucceed('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
+  await runOrThrow('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
   t.strictSame(await incidentStates(), ['resolved']);
 }
 
 if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', testRecoveryNeedsTraffic);
 
 t.test('`kubelab why` reports faults and failed components', async (t) => {
-  await mustSucceed(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
+  await runOrThrow(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
   for (const [fault, question, expected] of [
     ["pod-partition app=web '*'", 'client --to service/web:80', /cannot connect.*blocked by fault f\d/s],
     ["pod-partition app=web '*'", 'deployment/web', /because Fault f\d is active: partition/],
@@ -141,20 +141,20 @@ t.test('`kubelab why` reports faults and failed components', async (t) => {
     ['dns dns --answer none --names web', 'service/web', /cannot be resolved by name/],
     ['dns dns --answer none --names web', 'client --to service/web:80', /cannot connect.*Fault f\d/s],
   ] as const) {
-    await mustSucceed(`kubelab chaos inject ${fault}`);
+    await runOrThrow(`kubelab chaos inject ${fault}`);
     t.match(await sh(`kubelab why ${question}`), { code: 1, output: expected }, fault);
-    await mustSucceed('kubelab chaos heal');
+    await runOrThrow('kubelab chaos heal');
     t.equal((await sh(`kubelab why ${question}`)).code, 0, 'after healing');
   }
-  await mustSucceed('kubelab stop scheduler; K run pending --image=nginx; sleep 2');
+  await runOrThrow('kubelab stop scheduler; K run pending --image=nginx; sleep 2');
   t.match(await sh('kubelab why pod/pending'), { code: 1, output: /because Component scheduler-0 is down/ });
 });
 
 t.test('`kubelab why` names the failed node behind a Service, with or without a selector', async (t) => {
-  const getPodField = (path: string) => mustSucceed(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
+  const getPodField = (path: string) => runOrThrow(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
   const subsets = [{ addresses: [{ ip: await getPodField('status.podIP') }], ports: [{ port: 8_080 }] }];
   const node = await getPodField('spec.nodeName');
-  await mustSucceed(
+  await runOrThrow(
     [
       'K label pods -l app=web role=primary',
       applyCommand('v1', 'Service', 'primary', {

@@ -7,7 +7,7 @@ interface CrdSize {
   readonly nodeCount: number;
   readonly versions?: readonly string[];
   /** Whether schema fields have descriptions. Default: true. Argo CD's largest CRD has none. */
-  readonly isDescribed?: boolean;
+  readonly hasDescriptions?: boolean;
 }
 
 /**
@@ -29,7 +29,7 @@ export const bundles: readonly Bundle[] = [
     name: 'Argo CD',
     definitions: [
       { name: 'application', nodeCount: 2_500 },
-      { name: 'applicationset', nodeCount: 7_000, isDescribed: false },
+      { name: 'applicationset', nodeCount: 7_000, hasDescriptions: false },
       { name: 'appproject', nodeCount: 100 },
     ],
     otherObjectCount: 56,
@@ -84,7 +84,7 @@ export function generateBundleObjects(bundle: Bundle, group: string): object[] {
 }
 
 function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
-  const { name, nodeCount, versions = ['v1'], isDescribed = true } = size;
+  const { name, nodeCount, versions = ['v1'], hasDescriptions = true } = size;
   const plural = `${name}s`;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -108,7 +108,7 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
-              spec: isDescribed ? generateSchema(nodeCount) : withoutDescriptions(generateSchema(nodeCount)),
+              spec: hasDescriptions ? generateSchema(nodeCount) : withoutDescriptions(generateSchema(nodeCount)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
           },
@@ -152,7 +152,7 @@ function generateSchema(nodes: number): Schema {
 const stringSchema = (description: string): Schema => ({ type: 'string', description });
 const durationPattern = '^(0|(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?(([0-9]+)ms)?)$';
 
-const keySelector: Schema = {
+const keySelectorSchema: Schema = {
   type: 'object',
   description: 'Selects a key of a Secret in the namespace of this object.',
   required: ['key'],
@@ -167,7 +167,7 @@ const keySelector: Schema = {
   'x-kubernetes-map-type': 'atomic',
 };
 
-const labelSelector: Schema = {
+const labelSelectorSchema: Schema = {
   type: 'object',
   description: 'Selects objects by their labels. An empty selector selects all objects.',
   properties: {
@@ -202,8 +202,8 @@ const endpointSchema: Schema = {
       ...stringSchema('The lowest accepted version of TLS.'),
       enum: ['TLS10', 'TLS11', 'TLS12', 'TLS13'],
     },
-    certificate: keySelector,
-    token: keySelector,
+    certificate: keySelectorSchema,
+    token: keySelectorSchema,
   },
 };
 
@@ -216,7 +216,7 @@ const envSchema: Schema = {
     properties: {
       name: stringSchema('Name of the variable.'),
       value: stringSchema('Its value.'),
-      valueFrom: keySelector,
+      valueFrom: keySelectorSchema,
     },
   },
   'x-kubernetes-list-type': 'map',
@@ -226,7 +226,7 @@ const envSchema: Schema = {
 const fieldTemplates = [
   { name: 'replicas', schema: { type: 'integer', format: 'int32', minimum: 0, default: 1 } },
   { name: 'paused', schema: { type: 'boolean', description: 'Whether changes are applied later.' } },
-  { name: 'selector', schema: labelSelector },
+  { name: 'selector', schema: labelSelectorSchema },
   { name: 'interval', schema: { ...stringSchema('Time between two checks.'), pattern: durationPattern } },
   { name: 'endpoint', schema: endpointSchema },
   { name: 'arguments', schema: { type: 'array', items: { type: 'string' } } },

@@ -32,7 +32,7 @@ const headEnd = Buffer.from('\r\n\r\n');
 export class HttpClient {
   readonly #port: number;
   readonly #tls: SecureContext;
-  #idle: Connection[] = [];
+  #idleConnections: Connection[] = [];
   readonly #connections = new Set<Connection>();
   /** A TLS session to resume, which makes the next connection cheaper for both sides. */
   #session: Buffer | undefined;
@@ -43,10 +43,10 @@ export class HttpClient {
   }
 
   async call(method: string, path: string, headers: string, body: string): Promise<HttpResult> {
-    const connection = this.#idle.pop() ?? (await this.#connect());
-    const length = body === '' ? '' : `content-length: ${Buffer.byteLength(body)}\r\n`;
+    const connection = this.#idleConnections.pop() ?? (await this.#connect());
+    const lengthHeader = body === '' ? '' : `content-length: ${Buffer.byteLength(body)}\r\n`;
     const response = await new Promise<HttpResult>((resolve, reject) => {
-      const request = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n${headers}${length}\r\n${body}`;
+      const request = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n${headers}${lengthHeader}\r\n${body}`;
       connection.send(request, {
         piece: undefined,
         onHeaders: () => undefined,
@@ -54,7 +54,7 @@ export class HttpClient {
         onError: reject,
       });
     });
-    this.#idle.push(connection);
+    this.#idleConnections.push(connection);
     return response;
   }
 
@@ -85,7 +85,7 @@ export class HttpClient {
           this.#connections.add(connection);
           socket.on('close', () => {
             this.#connections.delete(connection);
-            this.#idle = this.#idle.filter((other) => other !== connection);
+            this.#idleConnections = this.#idleConnections.filter((other) => other !== connection);
           });
           resolve(connection);
         },
@@ -113,7 +113,7 @@ class Connection {
   #neededBytes = 0;
   #statusCode = 0;
   /** The body's Content-Length, or undefined if the body comes in chunks. */
-  #length: number | undefined;
+  #contentLength: number | undefined;
   #inBody = false;
   #bodyChunks: Buffer[] = [];
 
@@ -156,21 +156,21 @@ class Connection {
     const head = bytes.toString('latin1', 0, end);
     this.#statusCode = Number(head.slice(9, 12));
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
-    this.#length = length === undefined ? undefined : Number(length);
+    this.#contentLength = length === undefined ? undefined : Number(length);
     this.#inBody = true;
     this.#bodyChunks = [];
     this.#handler?.onHeaders();
-    if (this.#length === 0) this.#finishResponse();
+    if (this.#contentLength === 0) this.#finishResponse();
     return end + headEnd.byteLength;
   }
 
   #readBody(bytes: Buffer): number {
-    if (this.#length !== undefined) {
-      this.#neededBytes = this.#length;
-      if (bytes.byteLength < this.#length) return 0;
-      this.#addBodyChunk(bytes.subarray(0, this.#length));
+    if (this.#contentLength !== undefined) {
+      this.#neededBytes = this.#contentLength;
+      if (bytes.byteLength < this.#contentLength) return 0;
+      this.#addBodyChunk(bytes.subarray(0, this.#contentLength));
       this.#finishResponse();
-      return this.#length;
+      return this.#contentLength;
     }
     const sizeLineEnd = bytes.indexOf(lineEnd);
     if (sizeLineEnd < 0) return 0;

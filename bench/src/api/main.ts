@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { type ApiMeasurement, type ApiRow, apiRows } from './rows.js';
 import { ApiCluster, cpuMsOf } from './server.js';
 
@@ -115,12 +115,12 @@ function formatResult(result: Result): string {
   const { name, perSecond, p50Ms, p99Ms, othersWaitedMs, eventLoopLagMs, residentMiB, note } = result;
   const rate = perSecond >= 10 ? Math.round(perSecond).toLocaleString('en-US') : perSecond.toFixed(2);
   const lag = eventLoopLagMs === undefined ? '?' : eventLoopLagMs.toFixed(0);
-  const metrics = `${rate}/s, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms.toFixed(1)} ms`;
+  const throughputText = `${rate}/s, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms.toFixed(1)} ms`;
   const healthText = `loop ${lag} ms, others ${othersWaitedMs.toFixed(0)} ms, ${residentMiB.toFixed(0)} MiB`;
   const { apiserver, store, client } = result.cpuUs;
   const cpuText = [apiserver, store, client].map((us) => Math.round(us).toLocaleString('en-US')).join(' + ');
   const noteSuffix = note === undefined ? '' : ` (${note})`;
-  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpuText.padEnd(24)} ${healthText}${noteSuffix}`;
+  return `${name.padEnd(56)} ${throughputText.padEnd(40)} ${cpuText.padEnd(24)} ${healthText}${noteSuffix}`;
 }
 
 interface StartupTimes {
@@ -140,7 +140,7 @@ export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeAp
 }
 
 function printReport(options: ApiBenchOptions, started: StartupTimes, results: readonly Result[]): void {
-  const runInfo = { ...machine(options.root), servers: describeServers(options), seconds: options.seconds };
+  const runInfo = { ...describeMachine(options.root), servers: describeServers(options), seconds: options.seconds };
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'api', ...runInfo, ...started, results }, undefined, 2)}\n`);
     return;

@@ -21,11 +21,11 @@ export interface ApiRow {
   measure(cluster: ApiCluster, seconds: number): Promise<ApiMeasurement>;
 }
 
-const namespace = '/api/v1/namespaces/bench';
-const podsPath = `${namespace}/pods`;
+const namespacePath = '/api/v1/namespaces/bench';
+const podsPath = `${namespacePath}/pods`;
 const fewPodsPath = '/api/v1/namespaces/few/pods';
 const warmPods = '/api/v1/namespaces/warm/pods';
-const configMapsPath = `${namespace}/configmaps`;
+const configMapsPath = `${namespacePath}/configmaps`;
 const podsMax = 10_000;
 const watchersMax = 1_000;
 const fanOutWrites = 20;
@@ -33,7 +33,7 @@ const fanOutWrites = 20;
  * The number of writes in the warmed-up fan-out run. The cold run lasts about a second, during which V8 is
  * still compiling and collecting garbage from the TLS handshakes.
  */
-const laterFanOutWrites = 200;
+const warmFanOutWrites = 200;
 const mergePatchType = 'application/merge-patch+json';
 
 function buildPod(name: string): object {
@@ -72,7 +72,7 @@ function summarizeLatencies(latencies: readonly number[], elapsedMs: number, not
 }
 
 /** Runs `clientCount` clients, each with one call at a time, until the time is up or `count` calls were made. */
-export async function load(
+export async function runLoad(
   clientCount: number,
   limit: { readonly seconds?: number; readonly count?: number },
   sendRequest: (n: number, latencies: number[]) => Promise<unknown>,
@@ -106,7 +106,7 @@ export const apiRows: readonly ApiRow[] = [
         const account = { metadata: { name: 'default' } };
         await cluster.call('POST', `/api/v1/namespaces/${name}/serviceaccounts`, account);
       }
-      return load(1, { count: 100 }, (n, latencies) =>
+      return runLoad(1, { count: 100 }, (n, latencies) =>
         timed(cluster.call('POST', fewPodsPath, buildPod(`p-${n}`)), latencies, 201),
       );
     },
@@ -114,14 +114,14 @@ export const apiRows: readonly ApiRow[] = [
   {
     name: `create ${podsMax.toLocaleString('en-US')} pods, 32 clients`,
     measure: (cluster) =>
-      load(32, { count: podsMax }, (n, latencies) =>
+      runLoad(32, { count: podsMax }, (n, latencies) =>
         timed(cluster.call('POST', podsPath, buildPod(`p-${n}`)), latencies, 201),
       ),
   },
   {
     name: 'create pod after warm-up, 1 client',
     measure: (cluster) =>
-      load(1, { count: 1_000 }, (n, latencies) =>
+      runLoad(1, { count: 1_000 }, (n, latencies) =>
         timed(cluster.call('POST', warmPods, buildPod(`p-${n}`)), latencies, 201),
       ),
   },
@@ -129,7 +129,7 @@ export const apiRows: readonly ApiRow[] = [
     (clientCount): ApiRow => ({
       name: `get pod, ${clientCount} client${clientCount === 1 ? '' : 's'}`,
       measure: (cluster, seconds) =>
-        load(clientCount, { seconds }, (n, latencies) =>
+        runLoad(clientCount, { seconds }, (n, latencies) =>
           timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}`), latencies),
         ),
     }),
@@ -137,20 +137,20 @@ export const apiRows: readonly ApiRow[] = [
   {
     name: 'get pod from the cache (resourceVersion=0), 32 clients',
     measure: (cluster, seconds) =>
-      load(32, { seconds }, (n, latencies) =>
+      runLoad(32, { seconds }, (n, latencies) =>
         timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}?resourceVersion=0`), latencies),
       ),
   },
   {
     name: 'list 100 pods, 8 clients',
     measure: (cluster, seconds) =>
-      load(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', fewPodsPath), latencies)),
+      runLoad(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', fewPodsPath), latencies)),
   },
   {
     name: 'list 10,000 pods, 1 client',
     measure: async (cluster, seconds) => {
       let bytes = 0;
-      const measurement = await load(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
+      const measurement = await runLoad(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
         bytes = (await timed(cluster.call('GET', podsPath), latencies)).bytes;
       });
       return { ...measurement, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
@@ -160,7 +160,7 @@ export const apiRows: readonly ApiRow[] = [
     (format): ApiRow => ({
       name: `list 10,000 pods as ${format}, 1 client`,
       measure: (cluster, seconds) =>
-        load(1, { seconds }, (_n, latencies) =>
+        runLoad(1, { seconds }, (_n, latencies) =>
           timed(cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }), latencies),
         ),
     }),
@@ -170,7 +170,7 @@ export const apiRows: readonly ApiRow[] = [
     measure: async (cluster, seconds) => {
       const { body } = await cluster.call('GET', `${podsPath}?limit=1`);
       const revision = /"resourceVersion":"(\d+)"/.exec(body.toString())?.[1] ?? '';
-      return load(1, { seconds }, (_n, latencies) =>
+      return runLoad(1, { seconds }, (_n, latencies) =>
         timed(
           cluster.call('GET', `${podsPath}?resourceVersion=${revision}&resourceVersionMatch=Exact`),
           latencies,
@@ -196,7 +196,7 @@ export const apiRows: readonly ApiRow[] = [
   {
     name: 'patch pod (merge), 16 clients',
     measure: (cluster, seconds) =>
-      load(16, { seconds }, (n, latencies) =>
+      runLoad(16, { seconds }, (n, latencies) =>
         timed(
           cluster.call(
             'PATCH',
@@ -218,7 +218,7 @@ export const apiRows: readonly ApiRow[] = [
   },
   {
     name: `write to event after warm-up, ${watchersMax.toLocaleString('en-US')} watchers`,
-    measure: (cluster) => measureWatchFanOut(cluster, 'later', watchersMax, laterFanOutWrites),
+    measure: (cluster) => measureWatchFanOut(cluster, 'later', watchersMax, warmFanOutWrites),
   },
   {
     name: 'create pod with a webhook, 16 clients',
@@ -237,7 +237,7 @@ async function createLabelledPods(cluster: ApiCluster): Promise<ApiMeasurement> 
       (await cluster.call('POST', `${warmPods}?dryRun=All`, buildPod('trial'))).body.includes(webhookLabel),
     { timeoutMs: 10_000, everyMs: 20 },
   );
-  return load(16, { count: 1_000 }, async (n, latencies) => {
+  return runLoad(16, { count: 1_000 }, async (n, latencies) => {
     const { body } = await timed(cluster.call('POST', warmPods, buildPod(`labelled-${n}`)), latencies, 201);
     if (!body.includes(webhookLabel)) throw new Error('a pod was created without the webhook');
   });
@@ -250,7 +250,7 @@ function bundleInstallRow(bundle: Bundle, id: string, command: readonly string[]
     measure: async (cluster) => {
       const group = `${id}.${bundle.name.toLowerCase().replaceAll(' ', '-')}.bench.kubelab.dev`;
       const objects = generateBundleObjects(bundle, group);
-      const file = cluster.manifest(`${group}.yaml`, objects);
+      const file = cluster.writeManifest(`${group}.yaml`, objects);
       const startedMs = performance.now();
       await cluster.kubectl(...command, '-f', file);
       const elapsedMs = performance.now() - startedMs;
@@ -274,8 +274,8 @@ async function measureWatchFanOut(
   let resolveAllArrived = () => {};
   const path = `${configMapsPath}?watch=1&resourceVersion=0&labelSelector=fan=${name}`;
   const stops: (() => void)[] = [];
-  for (let opened = 0; opened < watchers; opened += 50) {
-    const batch = Array.from({ length: Math.min(50, watchers - opened) }, () =>
+  for (let openedCount = 0; openedCount < watchers; openedCount += 50) {
+    const batch = Array.from({ length: Math.min(50, watchers - openedCount) }, () =>
       cluster.watch(path, () => {
         if (latencies.push(performance.now() - sentMs) % watchers === 0) resolveAllArrived();
       }),

@@ -116,7 +116,7 @@ export class ApiCluster {
     const startedMs = performance.now();
     while (!(await responds().catch(() => false))) {
       const hasExited = this.#processes.some(({ exitCode }) => exitCode !== null);
-      if (hasExited || performance.now() - startedMs > 60_000) throw new Error(`not ready:\n${this.#logs()}`);
+      if (hasExited || performance.now() - startedMs > 60_000) throw new Error(`not ready:\n${this.#readLogTails()}`);
       await sleep(20);
     }
   }
@@ -157,7 +157,7 @@ export class ApiCluster {
   }
 
   /** Writes a file for kubectl, and returns its path. */
-  manifest(name: string, objects: readonly object[]): string {
+  writeManifest(name: string, objects: readonly object[]): string {
     const path = join(this.#options.directory, name);
     writeFileSync(path, objects.map((object) => `${JSON.stringify(object)}\n---\n`).join(''));
     return path;
@@ -176,11 +176,11 @@ export class ApiCluster {
    */
   async vitals(): Promise<{ readonly lagMs: number | undefined; readonly residentMiB: number }> {
     const { body } = await this.call('GET', '/metrics');
-    const lag = /nodejs_eventloop_lag_seconds\{quantile="1"\} (\S+)/.exec(body.toString())?.[1];
+    const lagSeconds = /nodejs_eventloop_lag_seconds\{quantile="1"\} (\S+)/.exec(body.toString())?.[1];
     const apiserver = this.#processes[1];
     const status = readFileSync(`/proc/${apiserver?.pid}/status`, 'utf8');
     const resident = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0);
-    return { lagMs: lag === undefined ? undefined : Number(lag) * 1000, residentMiB: resident / 1024 };
+    return { lagMs: lagSeconds === undefined ? undefined : Number(lagSeconds) * 1000, residentMiB: resident / 1024 };
   }
 
   /** User and system time of the apiserver. Linux counts it in hundredths of a second. */
@@ -209,14 +209,14 @@ export class ApiCluster {
 
   /** Rejects if the program is not installed. */
   async #spawn(name: string, { command, args, env }: Program): Promise<void> {
-    const out = openSync(join(this.#options.directory, `${name}.log`), 'a');
-    const child = spawn(command, args, { env, stdio: ['ignore', out, out] });
+    const logFd = openSync(join(this.#options.directory, `${name}.log`), 'a');
+    const child = spawn(command, args, { env, stdio: ['ignore', logFd, logFd] });
     await once(child, 'spawn');
     this.#processes.push(child);
   }
 
   /** The last lines of all logs. */
-  #logs(): string {
+  #readLogTails(): string {
     const { directory } = this.#options;
     return readdirSync(directory)
       .filter((name) => name.endsWith('.log'))

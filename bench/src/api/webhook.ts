@@ -11,11 +11,11 @@ const patch = btoa(JSON.stringify([{ op: 'add', path: `/metadata/labels/${webhoo
 
 /** Runs `work` while this process serves a mutating webhook that adds a label to each new pod. */
 export async function withWebhook<T>(cluster: ApiCluster, work: () => Promise<T>): Promise<T> {
-  const server = createServer(cluster.tls, async (incoming, outgoing) => {
-    const { apiVersion, kind, request } = JSON.parse(await text(incoming));
+  const server = createServer(cluster.tls, async (httpRequest, httpResponse) => {
+    const { apiVersion, kind, request } = JSON.parse(await text(httpRequest));
     const response = { uid: request.uid, allowed: true, patchType: 'JSONPatch', patch };
-    outgoing.setHeader('content-type', 'application/json');
-    outgoing.end(JSON.stringify({ apiVersion, kind, response }));
+    httpResponse.setHeader('content-type', 'application/json');
+    httpResponse.end(JSON.stringify({ apiVersion, kind, response }));
   });
   await once(server.listen(webhookPort, '127.0.0.1'), 'listening');
   const webhook = {

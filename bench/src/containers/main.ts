@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureStartupMs } from '../cluster.js';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { readDockerCpuSeconds } from './process-tree.js';
 import { BenchProject } from './project.js';
@@ -35,24 +35,24 @@ export async function benchContainers({ root, directory = root, json }: Containe
       composeSeconds.push(await project.up());
     }
     await sleep(settleMs);
-    const idle = await idlePercent(project);
-    printReport(json, { ...machine(root), imageBytes, buildSeconds, processSeconds, composeSeconds, ...idle });
+    const idleCpu = await measureIdleCpu(project);
+    printReport(json, { ...describeMachine(root), imageBytes, buildSeconds, processSeconds, composeSeconds, ...idleCpu });
   } finally {
     project.down();
   }
 }
 
 /** Returns the idle CPU usage of the containers and of the Docker engine, in percent of one CPU. */
-async function idlePercent(project: BenchProject): Promise<{
+async function measureIdleCpu(project: BenchProject): Promise<{
   readonly containersPercent: number;
   readonly enginePercent: number;
 }> {
   const filter = `label=com.docker.compose.project=${project.name}`;
-  const ids = project.run('docker', 'ps', '--quiet', '--no-trunc', '--filter', filter).split('\n');
-  const cpuBefore = readDockerCpuSeconds(ids);
+  const containerIds = project.run('docker', 'ps', '--quiet', '--no-trunc', '--filter', filter).split('\n');
+  const cpuBefore = readDockerCpuSeconds(containerIds);
   const startedMs = performance.now();
   await sleep(idleMs);
-  const cpuAfter = readDockerCpuSeconds(ids);
+  const cpuAfter = readDockerCpuSeconds(containerIds);
   const percent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
   return {
     containersPercent: percent(cpuAfter.containers - cpuBefore.containers),

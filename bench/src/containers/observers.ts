@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { BenchProject, measureSeconds } from './project.js';
 
@@ -62,24 +62,24 @@ export async function benchObservers({
     // healthy baseline.
     injectFault(project, 'kill leader')();
     await untilReady(project);
-    rows.healthy = measure(project, rounds);
+    rows.healthy = timeCommands(project, rounds);
     for (const fault of faults.filter((name) => name.includes(only))) {
       const heal = injectFault(project, fault);
-      rows[fault] = measure(project, rounds);
+      rows[fault] = timeCommands(project, rounds);
       heal();
       await untilReady(project);
     }
   } finally {
     project.down();
   }
-  const machineInfo = machine(directory);
+  const machineInfo = describeMachine(directory);
   const lines = json
     ? [JSON.stringify({ ...machineInfo, rows })]
     : [`${machineInfo.machine}, ${machineInfo.commit}`, ...formatTable(rows)];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-function measure(project: BenchProject, rounds: number): CommandDurations {
+function timeCommands(project: BenchProject, rounds: number): CommandDurations {
   const durations: CommandDurations = {};
   for (let round = 0; round < rounds; round += 1) {
     for (const command of commands) {

@@ -55,10 +55,10 @@ export function readDockerCpuSeconds(containerIds: readonly string[]): DockerCpu
     if (isShim) shims.add(pid);
     if (isShim || /^\S*(dockerd|containerd|docker-proxy)( |$)/.test(command)) engine += cpuSeconds;
   }
-  const isBelowShim = (entry: ProcessEntry | undefined): boolean =>
-    entry !== undefined && (shims.has(entry.parent) || isBelowShim(processesByPid.get(entry.parent)));
+  const descendsFromShim = (entry: ProcessEntry | undefined): boolean =>
+    entry !== undefined && (shims.has(entry.parent) || descendsFromShim(processesByPid.get(entry.parent)));
   const containers = [...processesByPid.values()]
-    .filter((entry) => !shims.has(entry.pid) && isBelowShim(entry))
+    .filter((entry) => !shims.has(entry.pid) && descendsFromShim(entry))
     .reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
   return { containers, engine };
 }

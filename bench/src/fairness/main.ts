@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiCluster } from '../api/server.js';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 
 export interface FairnessOptions {
   readonly root: string;
@@ -35,10 +35,10 @@ export async function benchFairness(options: FairnessOptions): Promise<void> {
   try {
     await cluster.start();
     await prepare(cluster);
-    const results = [await measure(cluster, 'alone', 0, options.seconds)];
-    results.push(await measure(cluster, 'with priority and fairness', parallelLists, options.seconds));
+    const results = [await measureLatency(cluster, 'alone', 0, options.seconds)];
+    results.push(await measureLatency(cluster, 'with priority and fairness', parallelLists, options.seconds));
     await exemptUsers(cluster);
-    results.push(await measure(cluster, 'without it', parallelLists, options.seconds));
+    results.push(await measureLatency(cluster, 'without it', parallelLists, options.seconds));
     printReport(options, results);
   } finally {
     await cluster.stop();
@@ -87,7 +87,7 @@ async function exemptUsers(cluster: ApiCluster): Promise<void> {
   });
 }
 
-async function measure(
+async function measureLatency(
   cluster: ApiCluster,
   name: string,
   parallel: number,
@@ -133,7 +133,7 @@ async function measure(
 }
 
 function printReport({ json, root, seconds }: FairnessOptions, results: readonly Result[]): void {
-  const runInfo = { ...machine(root), seconds };
+  const runInfo = { ...describeMachine(root), seconds };
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'fairness', ...runInfo, results }, undefined, 2)}\n`);
     return;

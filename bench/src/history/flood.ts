@@ -56,11 +56,11 @@ export async function measureFlood(
     ['history-0', 'node-1'].map(async (name) => [name, (await cluster.component(name)).pid] as const),
   );
   const written = Math.round(seconds * linesPerSecond);
-  const { position } = await history.logs({ limit: 0 });
+  const { position } = await history.queryLogs({ limit: 0 });
   await pods.create(podOf('quiet', 'setInterval(() => console.log(Date.now()), 330)'));
   await pods.create(podOf('flood', floodProgram(written)));
-  const newest = async () => (await history.logs({ pod: 'flood', limit: 1 })).lines[0]?.text;
-  for (let waitedMs = 0; (await newest()) === undefined; waitedMs += pollMs) {
+  const readNewestLine = async () => (await history.queryLogs({ pod: 'flood', limit: 1 })).lines[0]?.text;
+  for (let waitedMs = 0; (await readNewestLine()) === undefined; waitedMs += pollMs) {
     if (waitedMs > 4 * silenceMaxMs) throw new Error('no line of the pod was stored');
     await sleep(pollMs);
   }
@@ -78,9 +78,9 @@ export async function measureFlood(
 
 async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<number[]> {
   const delaysMs: number[] = [];
-  let { position } = await history.logs({ limit: 0 });
+  let { position } = await history.queryLogs({ limit: 0 });
   for (const endAtMs = performance.now() + seconds * 1000; performance.now() < endAtMs; await sleep(pollMs)) {
-    const response = await history.logs({ pod: 'quiet', after: position });
+    const response = await history.queryLogs({ pod: 'quiet', after: position });
     delaysMs.push(...response.lines.map(({ text }) => Date.now() - Number(text)));
     position = response.position;
   }
@@ -90,7 +90,7 @@ async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<n
 async function countStoredLines(history: HistoryClient, startPosition: string, written: number) {
   let [position, stored, outOfOrder, lastLineNumber] = [startPosition, 0, 0, -1];
   for (let idleMs = 0; lastLineNumber < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
-    const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });
+    const response = await history.queryLogs({ pod: 'flood', after: position, limit: 10_000 });
     for (const { text } of response.lines) {
       const lineNumber = Number.parseInt(text, 10);
       if (lineNumber !== lastLineNumber + 1) outOfOrder += 1;

@@ -21,7 +21,7 @@ export class HistoryClient {
     return work(new HistoryClient(client)).finally(() => client.close());
   }
 
-  async logs(query: LogQuery): Promise<LogResponse> {
+  async queryLogs(query: LogQuery): Promise<LogResponse> {
     const request = { head: query, payload: noBytes };
     const { payload } = await this.#client.request('history.logs', request, {
       deadlineMs: responseDeadlineMs,

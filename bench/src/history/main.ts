@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { LogQuery } from '@kubelab/history/logs';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { processMetrics } from '../workloads/process-metrics.js';
@@ -68,7 +68,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   } finally {
     await cluster.remove();
   }
-  const machineInfo = machine(root);
+  const machineInfo = describeMachine(root);
   const lines = json
     ? [JSON.stringify({ name: 'history', ...machineInfo, flood, results }, undefined, 2)]
     : [`${machineInfo.machine}, commit ${machineInfo.commit}`, ...formatFlood(flood), ...results.flatMap(searchReport)];
@@ -80,21 +80,21 @@ async function measureSearches(
   { pid, rounds, sinceMs }: Record<'pid' | 'rounds' | 'sinceMs', number>,
 ) {
   const filter = { namespace: 'bench', sinceMs };
-  const measured: SearchMetrics['searches'][number][] = [];
-  const found = (await history.logs({ buckets: 1, limit: 0, ...filter })).histogram?.counts[0] ?? 0;
+  const searchTimings: SearchMetrics['searches'][number][] = [];
+  const found = (await history.queryLogs({ buckets: 1, limit: 0, ...filter })).histogram?.counts[0] ?? 0;
   for (const [name, query] of searches) {
     const durationsMs: number[] = [];
     const { cpuSeconds } = processMetrics(pid);
     for (let round = 0; round < rounds; round++) {
       const startedMs = performance.now();
-      await history.logs({ ...filter, ...query });
+      await history.queryLogs({ ...filter, ...query });
       durationsMs.push(performance.now() - startedMs);
     }
     const cpuMs = ((processMetrics(pid).cpuSeconds - cpuSeconds) * 1000) / rounds;
-    measured.push({ name, ms: median(durationsMs), cpuMs });
+    searchTimings.push({ name, ms: median(durationsMs), cpuMs });
   }
   const peakKiB = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-  return { found, searches: measured, peakResidentMiB: peakKiB / 1024 };
+  return { found, searches: searchTimings, peakResidentMiB: peakKiB / 1024 };
 }
 
 function formatFlood(flood: FloodMetrics | undefined): string[] {
@@ -108,11 +108,11 @@ function formatFlood(flood: FloodMetrics | undefined): string[] {
   ];
 }
 
-function searchReport({ lines, found, searches: measured, peakResidentMiB }: SearchMetrics): string[] {
+function searchReport({ lines, found, searches: searchTimings, peakResidentMiB }: SearchMetrics): string[] {
   const formatMs = (ms: number) => `${ms.toFixed(0).padStart(6)} ms`;
   return [
     `search in ${lines} lines (${found} found): history-0 had at most ${peakResidentMiB.toFixed(0)} MiB resident`,
-    ...measured.map(
+    ...searchTimings.map(
       ({ name, ms, cpuMs }) => `  ${name.padEnd(30)} ${formatMs(ms)}, ${formatMs(cpuMs)} of CPU time`,
     ),
   ];

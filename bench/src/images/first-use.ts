@@ -9,7 +9,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import type { BenchImage } from './bench-image.js';
-import { kubelab, type Metrics, measureSeconds, runCommand } from './commands.js';
+import { runKubelab, type Metrics, measureSeconds, runCommand } from './commands.js';
 
 export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
@@ -29,7 +29,7 @@ export async function measureFirstUse(checkout: string, image: BenchImage): Prom
   const dataDirectory = join(image.folder, 'data');
   const configPath = join(image.folder, 'config.json');
   await writeFile(configPath, JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }));
-  const runCli = (...args: string[]) => kubelab(checkout, ['--data', dataDirectory, ...args]);
+  const runCli = (...args: string[]) => runKubelab(checkout, ['--data', dataDirectory, ...args]);
   try {
     await runCli('up', '--detach', '--config', configPath, '--until-exit-of', String(process.pid));
     const world = createRealWorld({ host: 'bench' });
@@ -50,11 +50,11 @@ async function measureSources(
   // Runs an unmeasured pod first, because a node's first container also has to start the log writer process.
   await runPod(api, { name: 'warm-up', image: 'kubelab/echo' });
   const readySince = await readyTransition(api);
-  const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await kubeletPeakMiB(dataDirectory)]]);
+  const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await readKubeletPeakMiB(dataDirectory)]]);
   for (const source of image.sources) {
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') {
-        const output = await kubelab(checkout, ['--data', dataDirectory, 'image', 'load', image.archive], {
+        const output = await runKubelab(checkout, ['--data', dataDirectory, 'image', 'load', image.archive], {
           NODE_OPTIONS: printStatus,
         });
         metrics.set('peak of image load, MiB', peakMiB(output));
@@ -66,7 +66,7 @@ async function measureSources(
     await rename(join(dataDirectory, 'images'), join(dataDirectory, `images-${source}`));
   }
   if ((await readyTransition(api)) !== readySince) throw new Error('the node did not stay Ready');
-  return metrics.set('peak of the kubelet after, MiB', await kubeletPeakMiB(dataDirectory));
+  return metrics.set('peak of the kubelet after, MiB', await readKubeletPeakMiB(dataDirectory));
 }
 
 async function runPod(api: Client, container: Record<'name' | 'image', string>): Promise<void> {
@@ -94,7 +94,7 @@ async function readyTransition(api: Client): Promise<string> {
   return readyCondition.lastTransitionTime;
 }
 
-async function kubeletPeakMiB(dataDirectory: string): Promise<number> {
+async function readKubeletPeakMiB(dataDirectory: string): Promise<number> {
   const pid = await runCommand('pgrep', ['--oldest', '--full', `kubelet.mjs .*${dataDirectory}/node-1`]);
   return peakMiB(await readFile(`/proc/${pid.trim()}/status`, 'utf8'));
 }

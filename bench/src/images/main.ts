@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { type BenchImage, type ImageOptions, sources, withBenchImage } from './bench-image.js';
-import { kubelab, type Metrics, runCommand } from './commands.js';
+import { runKubelab, type Metrics, runCommand } from './commands.js';
 import { measureFirstUse } from './first-use.js';
 import { measureContainerd, measureDocker } from './peers.js';
 import { cacheEnvironment, measureRerun } from './rerun.js';
@@ -49,10 +49,10 @@ export async function benchImages(options: Options): Promise<void> {
         candidates.push(...(await prepareCandidates(benchmark, image, options)));
       return await measureAlternately(candidates, options.rounds);
     } finally {
-      await kubelab(options.root, ['image', 'rm', '--cache'], cacheEnvironment(image));
+      await runKubelab(options.root, ['image', 'rm', '--cache'], cacheEnvironment(image));
     }
   });
-  const runInfo = { ...machine(options.root), uid: process.getuid?.() };
+  const runInfo = { ...describeMachine(options.root), uid: process.getuid?.() };
   const lines = [...formatTable(rows), `${runInfo.machine}, commit ${runInfo.commit}, user ${runInfo.uid}`];
   process.stdout.write(`${options.json ? JSON.stringify({ ...runInfo, rows }) : lines.join('\n')}\n`);
 }
@@ -73,7 +73,7 @@ async function prepareCandidates(
   // An unmeasured first run fills the image cache.
   if (benchmark === 'rerun') for (const checkout of checkouts) await measure(checkout, image);
   return checkouts.map((checkout) => ({
-    name: checkout === root ? 'this checkout' : machine(checkout).commit || 'the other checkout',
+    name: checkout === root ? 'this checkout' : describeMachine(checkout).commit || 'the other checkout',
     measure: () => measure(checkout, image),
   }));
 }

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BenchImage, Source } from './bench-image.js';
-import { kubelab, type Metrics } from './commands.js';
+import { runKubelab, type Metrics } from './commands.js';
 import { lightCluster } from './first-use.js';
 
 export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CACHE: join(folder, 'cache') });
@@ -16,7 +16,7 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
   for (const source of image.sources) {
     const args = ['test', '--scenario', await writeScenario(image, source), '--report', reportDirectory];
     const startedMs = Date.now();
-    await kubelab(checkout, args, cacheEnvironment(image));
+    await runKubelab(checkout, args, cacheEnvironment(image));
     const exitedAtMs = Date.now();
     const {
       cases: [testCase],

@@ -1,5 +1,5 @@
 import { apiRows } from '../api/rows.js';
-import { memoryOf, type Suite } from './measurement.js';
+import { measureMemory, type Suite } from './measurement.js';
 
 /**
  * Matches the benchmark cases that this suite skips, because they take a minute on Kubernetes. `npm run bench
@@ -19,6 +19,6 @@ export const apiserverSuite: Suite = async function* (cluster, seconds) {
     if (name.includes('webhook'))
       yield { name: 'CPU time per create with a webhook', value: cpuMsPerRequest, unit: ' ms' };
     if (name.startsWith('create 10,000'))
-      yield memoryOf('apiserver: memory with 10,000 pods', cluster.pids.slice(1));
+      yield measureMemory('apiserver: memory with 10,000 pods', cluster.pids.slice(1));
   }
 };

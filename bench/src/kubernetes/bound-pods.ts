@@ -11,7 +11,7 @@ export async function watchBoundPods(
   let boundCount = 0;
   let resourceVersion = '0';
   let partialLine = '';
-  let isFinished = false;
+  let isWatchClosed = false;
   const onChunk = (piece: Buffer) => {
     const lines = (partialLine + piece.toString('latin1')).split('\n');
     partialLine = lines.pop() ?? '';
@@ -24,17 +24,17 @@ export async function watchBoundPods(
   };
   const openWatch = () => {
     if (resourceVersion === '0') boundCount = 0;
-    isFinished = false;
+    isWatchClosed = false;
     const selectors = { labelSelector: `app=${app}`, fieldSelector: 'spec.nodeName!=' };
     const query = new URLSearchParams({ watch: '1', resourceVersion, ...selectors });
     return cluster.watch(`/api/v1/pods?${query}`, onChunk, () => {
-      isFinished = true;
+      isWatchClosed = true;
     });
   };
   let closeWatch = await openWatch();
   return {
     count: async () => {
-      if (isFinished) {
+      if (isWatchClosed) {
         closeWatch();
         closeWatch = await openWatch();
       }

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@kubelab/e2e';
-import { load } from '../api/rows.js';
+import { runLoad } from '../api/rows.js';
 import type { ApiCluster } from '../api/server.js';
 import { watchBoundPods } from './bound-pods.js';
-import { type Measurement, memoryOf, type Suite } from './measurement.js';
+import { type Measurement, measureMemory, type Suite } from './measurement.js';
 
 const nodeCount = 500;
 /** Each pod requests one CPU, so the pods of the Deployment `low` fill all nodes. */
 const podsPerNode = 10;
-const namespaceObjects = 5_000;
+const namespaceObjectCount = 5_000;
 const waitOptions = { timeoutMs: 900_000, everyMs: 20 };
 
 /**
@@ -23,14 +23,14 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
   await deploy(cluster, 'first', 1, { containers: [{ name: 'c', image: 'app' }] });
   yield elapsedMeasurement(startedMs, 'control plane: start to first bound pod');
   await untilIdle(cluster);
-  yield memoryOf('control plane: memory when idle', cluster.pids);
+  yield measureMemory('control plane: memory when idle', cluster.pids);
 
   await addNodes(cluster, 1, nodeCount);
   const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '1', memory: '64Mi' } } }];
   yield await timed(cluster, '5,000 pods of a Deployment created and bound on 500 nodes', () =>
     deploy(cluster, 'low', nodeCount * podsPerNode, { containers, terminationGracePeriodSeconds: 0 }),
   );
-  yield memoryOf('control plane: memory with these pods', cluster.pids);
+  yield measureMemory('control plane: memory with these pods', cluster.pids);
 
   await createObject(cluster, '/apis/scheduling.k8s.io/v1/priorityclasses', {
     metadata: { name: 'high' },
@@ -40,19 +40,19 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
     deploy(cluster, 'high', nodeCount, { containers, priorityClassName: 'high' }),
   );
 
-  const namespace = '/api/v1/namespaces/full';
+  const namespacePath = '/api/v1/namespaces/full';
   await createObject(cluster, '/api/v1/namespaces', { metadata: { name: 'full' } });
-  await load(32, { count: namespaceObjects }, (n) =>
-    createObject(cluster, `${namespace}/${n % 2 === 0 ? 'configmaps' : 'secrets'}`, {
+  await runLoad(32, { count: namespaceObjectCount }, (n) =>
+    createObject(cluster, `${namespacePath}/${n % 2 === 0 ? 'configmaps' : 'secrets'}`, {
       metadata: { name: `o-${n}` },
       data: { key: 'dmFsdWU=' },
     }),
   );
   yield await timed(cluster, 'a namespace of 5,000 objects is deleted', async () => {
-    await cluster.call('DELETE', namespace);
+    await cluster.call('DELETE', namespacePath);
     await until(
       'the namespace is gone',
-      async () => (await cluster.call('GET', namespace)).code === 404,
+      async () => (await cluster.call('GET', namespacePath)).code === 404,
       waitOptions,
     );
   });
@@ -91,7 +91,7 @@ async function createObject(cluster: ApiCluster, path: string, object: object): 
 async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<void> {
   const capacity = { cpu: String(podsPerNode), memory: '32Gi', pods: '110' };
   const conditions = [{ type: 'Ready', status: 'True', lastHeartbeatTime: new Date().toISOString() }];
-  await load(16, { count: to - from }, (n) => {
+  await runLoad(16, { count: to - from }, (n) => {
     const name = `node-${from + n}`;
     const metadata = { name, labels: { 'kubernetes.io/hostname': name } };
     return createObject(cluster, '/api/v1/nodes', {

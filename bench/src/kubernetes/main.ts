@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { kubernetesProgram } from '@kubelab/e2e';
+import { findKubernetesBinary } from '@kubelab/e2e';
 import { describeServers } from '../api/main.js';
 import { ApiCluster } from '../api/server.js';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { apiserverSuite } from './apiserver.js';
 import { controlPlaneSuite } from './control-plane.js';
@@ -25,18 +25,18 @@ const suites = { apiserver: apiserverSuite, 'control plane': controlPlaneSuite }
 export async function benchKubernetes(options: Options): Promise<void> {
   const selectedSuites = Object.entries(suites).filter(([name]) => name.includes(options.only ?? ''));
   if (selectedSuites.length === 0) throw new Error('--only must be apiserver or plane');
-  const kubeApiserver = options.kubeApiserver ?? (await kubernetesProgram('kube-apiserver'));
-  const ours: Measurement[] = [];
+  const kubeApiserver = options.kubeApiserver ?? (await findKubernetesBinary('kube-apiserver'));
+  const kubelabResults: Measurement[] = [];
   const theirs: Measurement[] = [];
   for (const [, suite] of selectedSuites)
     for (let round = 0; round < options.rounds; round += 1) {
-      ours.push(...(await measure(suite, { ...options, kubeApiserver: undefined })));
-      theirs.push(...(await measure(suite, { ...options, kubeApiserver })));
+      kubelabResults.push(...(await runSuite(suite, { ...options, kubeApiserver: undefined })));
+      theirs.push(...(await runSuite(suite, { ...options, kubeApiserver })));
     }
-  const results = [...new Map(ours.map(({ name, unit }) => [name, unit]))].map(([name, unit]) => {
+  const results = [...new Map(kubelabResults.map(({ name, unit }) => [name, unit]))].map(([name, unit]) => {
     const medianOf = (measurements: Measurement[]) =>
       median(measurements.filter((measurement) => measurement.name === name).map(({ value }) => value));
-    const [kubelab, kubernetes] = [medianOf(ours), medianOf(theirs)];
+    const [kubelab, kubernetes] = [medianOf(kubelabResults), medianOf(theirs)];
     return {
       name,
       unit,
@@ -46,7 +46,7 @@ export async function benchKubernetes(options: Options): Promise<void> {
     };
   });
   const runInfo = {
-    ...machine(options.root),
+    ...describeMachine(options.root),
     peer: describeServers({ kubeApiserver }),
     rounds: options.rounds,
   };
@@ -68,7 +68,7 @@ function rounded(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
 }
 
-async function measure(suite: Suite, { root, seconds, kubeApiserver }: Options): Promise<Measurement[]> {
+async function runSuite(suite: Suite, { root, seconds, kubeApiserver }: Options): Promise<Measurement[]> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-kubernetes-'));
   const cluster = await ApiCluster.create({
     root,
@@ -77,8 +77,8 @@ async function measure(suite: Suite, { root, seconds, kubeApiserver }: Options):
     kubeApiserver,
   });
   const cleanUp = () => cluster.stop().then(() => rmSync(directory, { recursive: true, force: true }));
-  const interrupt = () => cleanUp().finally(() => process.exit(130));
-  process.once('SIGINT', interrupt);
+  const onInterrupt = () => cleanUp().finally(() => process.exit(130));
+  process.once('SIGINT', onInterrupt);
   const measurements: Measurement[] = [];
   try {
     for await (const measurement of suite(cluster, seconds)) {
@@ -89,7 +89,7 @@ async function measure(suite: Suite, { root, seconds, kubeApiserver }: Options):
     }
     return measurements;
   } finally {
-    process.off('SIGINT', interrupt);
+    process.off('SIGINT', onInterrupt);
     await cleanUp();
   }
 }

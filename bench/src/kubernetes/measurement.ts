@@ -13,7 +13,7 @@ export interface Measurement {
 export type Suite = (cluster: ApiCluster, seconds: number) => AsyncGenerator<Measurement>;
 
 /** Adds up proportional set sizes, so that shared pages count once. */
-export function memoryOf(name: string, pids: readonly number[]): Measurement {
+export function measureMemory(name: string, pids: readonly number[]): Measurement {
   const bytes = pids.reduce((sum, pid) => sum + processMetrics(pid).proportionalBytes, 0);
   return { name, value: bytes / 2 ** 20, unit: ' MiB' };
 }

@@ -7,9 +7,9 @@ const warmRounds = 10;
 const concurrentClusters = 10;
 const idleMs = 5_000;
 
-const importStartedMs = performance.now();
+const importStartedAtMs = performance.now();
 const { startCluster } = await import('kubelab');
-const importMs = performance.now() - importStartedMs;
+const importMs = performance.now() - importStartedAtMs;
 
 /** Sends one request on a new connection, like a client that has just received the kubeconfig. */
 function awaitResponse(cluster: Cluster): Promise<void> {
@@ -60,7 +60,7 @@ function retainedBytes(): number {
   return heapUsed + external;
 }
 
-async function measureSideBySide() {
+async function measureConcurrentStarts() {
   const bytesBefore = retainedBytes();
   const startedMs = performance.now();
   const startedClusters = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
@@ -78,7 +78,7 @@ const { cluster, ms: coldMs } = await timeToFirstResponse();
 await cluster.stop();
 const warmMetrics =
   process.argv[2] === 'all'
-    ? { ...(await measureWarmStarts()), ...(await measureSideBySide()) }
+    ? { ...(await measureWarmStarts()), ...(await measureConcurrentStarts()) }
     : { warmMs: [], stopMs: [], sideBySideMs: 0, memoryBytes: 0, idleCpuPercent: 0 };
 const metrics: LibraryMetrics = { importMs, coldMs, ...warmMetrics };
 process.stdout.write(JSON.stringify(metrics));

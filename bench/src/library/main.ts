@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { isMetrics, type LibraryMetrics } from './metrics.js';
 
@@ -17,7 +17,7 @@ export async function benchLibrary({ root, json }: { root: string; json: boolean
   const lastRound = rounds.at(-1);
   if (lastRound === undefined) throw new Error('no round was measured');
   const metrics = {
-    ...machine(root),
+    ...describeMachine(root),
     importMs: median(rounds.map(({ importMs }) => importMs)),
     coldMs: median(rounds.map(({ coldMs }) => coldMs)),
     warmMs: median(lastRound.warmMs),
@@ -44,19 +44,19 @@ export function measureLibrary(root: string, mode: 'cold' | 'all'): LibraryMetri
 
 function formatReport(
   metrics: Omit<LibraryMetrics, 'warmMs' | 'stopMs'> &
-    ReturnType<typeof machine> & {
+    ReturnType<typeof describeMachine> & {
       readonly warmMs: number;
       readonly warmMaxMs: number;
       readonly stopMs: number;
     },
 ): string {
-  const ms = (value: number) => `${value.toFixed(0)} ms`;
+  const formatMs = (value: number) => `${value.toFixed(0)} ms`;
   const rows: readonly (readonly [string, string])[] = [
-    ["import 'kubelab'", ms(metrics.importMs)],
-    ['startCluster() to the first response, first in a process (p50 of 10)', ms(metrics.coldMs)],
-    ['the same, later ones (p50 of 10; longest)', `${ms(metrics.warmMs)}; ${ms(metrics.warmMaxMs)}`],
-    ['stop() (p50 of 10)', ms(metrics.stopMs)],
-    ['10 side by side, until all have responded', ms(metrics.sideBySideMs)],
+    ["import 'kubelab'", formatMs(metrics.importMs)],
+    ['startCluster() to the first response, first in a process (p50 of 10)', formatMs(metrics.coldMs)],
+    ['the same, later ones (p50 of 10; longest)', `${formatMs(metrics.warmMs)}; ${formatMs(metrics.warmMaxMs)}`],
+    ['stop() (p50 of 10)', formatMs(metrics.stopMs)],
+    ['10 side by side, until all have responded', formatMs(metrics.sideBySideMs)],
     ['memory a cluster, of 10 (heap and buffers)', `${(metrics.memoryBytes / 2 ** 20).toFixed(1)} MiB`],
     ['CPU usage of an idle cluster, of 10', `${metrics.idleCpuPercent.toFixed(2)} %`],
   ];

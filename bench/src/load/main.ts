@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event, Pod, Service } from '@kubelab/api';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { type AdminCredentials, JsonApiClient, isAdminCredentials, visit } from './requests.js';
 
@@ -46,13 +46,13 @@ interface Metrics {
  * fault is injected, so each count should be 0.
  */
 export async function benchLoad(options: LoadOptions): Promise<void> {
-  const kinds = [
+  const clusterKinds = [
     { name: 'processes', run: measureProcessCluster },
     { name: 'embedded', run: measureEmbeddedCluster },
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
-  for (const { name, run } of kinds) {
+  for (const { name, run } of clusterKinds) {
     const metrics = await run(options);
-    const runInfo = { name, busy: options.busyProcessCount, seconds: options.seconds, ...machine(options.root) };
+    const runInfo = { name, busy: options.busyProcessCount, seconds: options.seconds, ...describeMachine(options.root) };
     process.stdout.write(
       options.json ? `${JSON.stringify({ ...runInfo, ...metrics })}\n` : formatReport(runInfo, metrics),
     );
@@ -80,7 +80,7 @@ async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
     await cluster.up(2, 0);
     const readPkiFile = (file: string) => readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');
     const credentials = { url: cluster.url, ca: readPkiFile('ca.crt'), cert: readPkiFile('admin.crt'), key: readPkiFile('admin.key') };
-    return await measure(credentials, options);
+    return await measureUnderLoad(credentials, options);
   } finally {
     await cluster.remove();
   }
@@ -94,14 +94,14 @@ async function measureEmbeddedCluster(options: LoadOptions): Promise<Metrics> {
     const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), childExit]);
     const credentials: unknown = typeof line === 'string' ? JSON.parse(line) : undefined;
     if (!isAdminCredentials(credentials)) throw new Error('the embedded cluster did not start');
-    return await measure(credentials, options);
+    return await measureUnderLoad(credentials, options);
   } finally {
     child.stdin.end();
     await childExit;
   }
 }
 
-async function measure(credentials: AdminCredentials, options: LoadOptions): Promise<Metrics> {
+async function measureUnderLoad(credentials: AdminCredentials, options: LoadOptions): Promise<Metrics> {
   const api = new JsonApiClient(credentials);
   const busyProcesses: ChildProcess[] = [];
   try {
@@ -120,11 +120,11 @@ async function measure(credentials: AdminCredentials, options: LoadOptions): Pro
         await sleep(pauseMs);
       }
     };
-    const metadata = (round: number) => ({ name: `load-${round}` });
+    const buildMetadata = (round: number) => ({ name: `load-${round}` });
     await Promise.all([
       repeatRequest(() => visit(url)),
       repeatRequest(() => api.call('GET', podsPath)),
-      repeatRequest((round) => api.call('POST', configMapsPath, { metadata: metadata(round) })),
+      repeatRequest((round) => api.call('POST', configMapsPath, { metadata: buildMetadata(round) })),
     ]);
     const [loadAverage = 0] = loadavg();
     for (const child of busyProcesses) child.kill('SIGKILL');

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CustomResourceDefinition } from '@kubelab/api';
 import type { ApiCluster } from '../api/server.js';
-import { largeCrds } from './definitions.js';
+import { generateLargeCrds } from './definitions.js';
 
 const definitionCount = 60;
 const totalCrdBytes = 5_800_000;
@@ -15,7 +15,7 @@ type Api = Pick<ApiCluster, 'call'>;
 /** Creates and deletes large CRDs repeatedly, and calls `measure` after each round. */
 export async function churnCrds(cluster: Api, measure: (when: string) => void): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
-    await createAndDelete(cluster, largeCrds(definitionCount, totalCrdBytes));
+    await createAndDelete(cluster, generateLargeCrds(definitionCount, totalCrdBytes));
     measure(`round ${round}`);
   }
 }

@@ -10,7 +10,7 @@ const description =
  * Creates CRDs like those of large operators: nested objects with descriptions, patterns, defaults and
  * a CEL rule. The same arguments always give the same CRDs.
  */
-export function largeCrds(count: number, totalBytes: number): CustomResourceDefinition[] {
+export function generateLargeCrds(count: number, totalBytes: number): CustomResourceDefinition[] {
   return Array.from({ length: count }, (_, index) => generateCrd(index, totalBytes / count));
 }
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { HttpClient } from '../api/http-client.js';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { churnCrds, churnTitle } from './churn.js';
 
 /**
@@ -25,7 +25,7 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
   setFlagsFromString('--expose-gc');
   const collectGarbage: () => void = runInNewContext('gc');
   const rows: Row[] = [];
-  const measure = (when: string) => {
+  const recordMemory = (when: string) => {
     collectGarbage();
     collectGarbage();
     const { heapUsed, external, rss } = process.memoryUsage();
@@ -41,26 +41,26 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
     client.call(method, path, 'content-type: application/json\r\n', body ? JSON.stringify(body) : '');
   try {
     await sleep(settleMs);
-    measure('start');
-    await churnCrds({ call }, measure);
+    recordMemory('start');
+    await churnCrds({ call }, recordMemory);
     for (let minute = 1; minute <= cooldownMinutes; minute += 1) {
       await sleep(60_000);
-      measure(`${minute} min later`);
+      recordMemory(`${minute} min later`);
     }
   } finally {
     client.close();
     await cluster.stop();
   }
-  const machineInfo = machine(root);
+  const machineInfo = describeMachine(root);
   process.stdout.write(
     json ? `${JSON.stringify({ name: 'embedded', ...machineInfo, rows })}\n` : table(rows, machineInfo),
   );
 }
 
 function table(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
-  const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
+  const formatMiB = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
   const lines = rows.map(
-    ({ when, heldBytes, residentBytes }) => when.padEnd(14) + mib(heldBytes) + mib(residentBytes),
+    ({ when, heldBytes, residentBytes }) => when.padEnd(14) + formatMiB(heldBytes) + formatMiB(residentBytes),
   );
   const headerRow = `${'MiB'.padEnd(14)}${'held'.padStart(10)}${'resident'.padStart(10)}`;
   return `${[`embedded cluster: ${churnTitle}`, headerRow, ...lines].join('\n')}\n${machineInfo.machine}, commit ${machineInfo.commit}\n`;

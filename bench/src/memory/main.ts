@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiCluster } from '../api/server.js';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { processMetrics } from '../workloads/process-metrics.js';
 import { churnCrds, churnTitle } from './churn.js';
 
@@ -44,26 +44,26 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
     args: ['--etcd-compaction-interval', `${compactionIntervalMs}ms`],
   });
   const rows: Row[] = [];
-  const measure = (when: string) => {
+  const recordMemory = (when: string) => {
     const metrics = cluster.pids.map(processMetrics);
     const [storeBytes = 0, apiserverBytes = 0] = metrics.map(({ ownBytes }) => ownBytes);
     const [storeResidentBytes = 0, apiserverResidentBytes = 0] = metrics.map(
-      (measured) => measured.residentBytes,
+      (usage) => usage.residentBytes,
     );
     rows.push({ when, storeBytes, apiserverBytes, storeResidentBytes, apiserverResidentBytes });
   };
   try {
     await cluster.start();
     await sleep(settleMs);
-    measure('start');
-    await churnCrds(cluster, measure);
+    recordMemory('start');
+    await churnCrds(cluster, recordMemory);
     await sleep(compactionWaitMs);
-    measure('compacted');
+    recordMemory('compacted');
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
   }
-  const machineInfo = machine(root);
+  const machineInfo = describeMachine(root);
   if (json) process.stdout.write(`${JSON.stringify({ name: 'definitions', ...machineInfo, rows })}\n`);
   else process.stdout.write(table(rows, machineInfo));
 }

@@ -48,15 +48,15 @@ try {
   const work = new SteadyWorkload(await cluster.connect(), cluster.processes);
   await work.deploy();
   await runHalf(work, 1);
-  const middle = await writeSnapshots('middle');
+  const midpointPids = await writeSnapshots('middle');
   await runHalf(work, 1 + roundsPerHalf);
   const pairs: SnapshotPair[] = [...(await writeSnapshots('end'))]
-    .filter(([component]) => middle.has(component))
+    .filter(([component]) => midpointPids.has(component))
     .map(([component, pid]) => ({
       component,
       middlePath: pathOf(component, 'middle'),
       endPath: pathOf(component, 'end'),
-      hasRestarted: middle.get(component) !== pid,
+      hasRestarted: midpointPids.get(component) !== pid,
     }));
   process.stdout.write(JSON.stringify(pairs));
 } finally {

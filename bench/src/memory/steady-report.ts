@@ -12,7 +12,7 @@ const memoryColumns = [
   ['external', 'externalBytes'],
 ] as const;
 
-const mib = (bytes: number | undefined) => (bytes === undefined ? '' : (bytes / 2 ** 20).toFixed(1));
+const formatMiB = (bytes: number | undefined) => (bytes === undefined ? '' : (bytes / 2 ** 20).toFixed(1));
 const formatRow = (name: string, cells: readonly string[]) =>
   (name.padEnd(28) + cells.map((cell) => cell.padStart(13)).join('')).trimEnd();
 
@@ -27,9 +27,9 @@ export class SteadyReport {
   usage(when: string, usage: Sample, diskBytes: ReadonlyMap<string, number>): void {
     const rows = [...usage].map(([name, values]) =>
       formatRow(name, [
-        ...memoryColumns.map(([, key]) => mib(values[key])),
+        ...memoryColumns.map(([, key]) => formatMiB(values[key])),
         values.openFiles.toFixed(0),
-        mib(diskBytes.get(name)),
+        formatMiB(diskBytes.get(name)),
       ]),
     );
     const headerRow = formatRow('MiB', [...memoryColumns.map(([title]) => title), 'open files', 'disk']);
@@ -47,19 +47,19 @@ export class SteadyReport {
     this.#print({ ...machineInfo, ...phases }, [
       ...formatGrowthTable('growth in the second half', middle),
       ...formatGrowthTable('growth in the last quarter', threeQuarters),
-      formatRow('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
+      formatRow('MiB at the end of the work', [formatMiB(total?.proportionalBytes), formatMiB(total?.anonymousBytes)]),
       formatRow('idle, above the new cluster', formatGrowth(fresh.get('all'), idle.get('all'))),
       `${machineInfo.machine}, commit ${machineInfo.commit}`,
     ]);
   }
 
   printHeapGrowth(pair: SnapshotPair, growth: HeapGrowth): void {
-    const sizes = `${mib(growth.beforeBytes)} MiB live in the middle, ${mib(growth.afterBytes)} at the end`;
-    const kib = (bytes: number) => `+${Math.round(bytes / 1024)} KiB`.padStart(12);
+    const sizes = `${formatMiB(growth.beforeBytes)} MiB live in the middle, ${formatMiB(growth.afterBytes)} at the end`;
+    const formatKiB = (bytes: number) => `+${Math.round(bytes / 1024)} KiB`.padStart(12);
     this.#print({ ...pair, ...growth }, [
       '',
       `${pair.component}: ${sizes}${pair.hasRestarted ? ' (restarted in between)' : ''}`,
-      ...growth.retainers.map(({ name, growthBytes }) => `${kib(growthBytes)}  ${name}`),
+      ...growth.retainers.map(({ name, growthBytes }) => `${formatKiB(growthBytes)}  ${name}`),
     ]);
   }
 

@@ -15,7 +15,7 @@ export const roundMs = 9_000;
 
 const jobKind = knownKind('batch', 'v1', 'Job');
 const webDeployment = { namespace: 'default', name: 'web' };
-const logger = { namespace: 'default', name: 'logger' };
+const loggerPod = { namespace: 'default', name: 'logger' };
 const replicas = 3;
 const roundsPerKill = 10;
 const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
@@ -39,7 +39,7 @@ export class SteadyWorkload {
   async deploy(): Promise<void> {
     const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
     const spec = { containers, terminationGracePeriodSeconds: 1 };
-    await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: logger, spec });
+    await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: loggerPod, spec });
     await measurePodTimes(this.#client, { name: webDeployment.name, pods: replicas, probed: false });
   }
 
@@ -54,7 +54,7 @@ export class SteadyWorkload {
   }
 
   async remove(): Promise<void> {
-    await this.#client.for(podKind).delete(logger);
+    await this.#client.for(podKind).delete(loggerPod);
     await this.#client.for(deploymentKind).delete(webDeployment);
   }
 

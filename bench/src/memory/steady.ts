@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { sumBytesByRetainer, computeHeapGrowth } from './heap-census.js';
 import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
 import { roundMs, SteadyWorkload } from './steady-work.js';
-import { measureDiskBytes, meanOf, type Sample, usageSampler } from './usage.js';
+import { measureDiskBytes, averageSamples, type Sample, usageSampler } from './usage.js';
 
 /** Time for the startup garbage to be collected. */
 const settleMs = 60_000;
@@ -61,7 +61,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
   const { processes } = cluster;
   const probe = new HeapProbe();
   const show = async (when: string, samples: readonly Sample[]) => {
-    const usage = meanOf(samples);
+    const usage = averageSamples(samples);
     report.usage(when, usage, await measureDiskBytes(processes.dataDirectory));
     return usage;
   };
@@ -76,7 +76,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
     await work.remove();
     await sleep(idleMs);
     const idle = await show('after five idle minutes', [await sample()]);
-    report.summary({ fresh, ...phases, idle }, machine(root));
+    report.summary({ fresh, ...phases, idle }, describeMachine(root));
   } finally {
     await cluster.remove();
     probe.remove();
@@ -99,8 +99,8 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
   const samples: { readonly atMs: number; readonly usage: Sample }[] = [];
   const samplesBetween = (fromMs: number, toMs = Number.POSITIVE_INFINITY) =>
     samples.filter(({ atMs }) => atMs >= fromMs && atMs < toMs).map(({ usage }) => usage);
-  let [failedRounds, late, lastReportMs] = [0, 0, 0];
-  for (let round = 1; lastReportMs < durationMs; round += 1) {
+  let [failedRounds, lateRounds, lastReportAtMs] = [0, 0, 0];
+  for (let round = 1; lastReportAtMs < durationMs; round += 1) {
     const atMs = elapsedMs();
     try {
       samples.push({ atMs, usage: await sample() });
@@ -109,21 +109,21 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
       failedRounds += 1;
       process.stderr.write(`round ${round} failed: ${messageOf(error)}\n`);
     }
-    if (elapsedMs() - atMs > roundMs) late += 1;
+    if (elapsedMs() - atMs > roundMs) lateRounds += 1;
     // Rounds follow a fixed schedule, so the pauses after a late round are shorter.
     await sleep(Math.max(0, round * roundMs - elapsedMs()));
-    if (elapsedMs() < Math.min(lastReportMs + reportEveryMs, durationMs)) continue;
-    const recent = samplesBetween(lastReportMs);
-    lastReportMs = elapsedMs();
+    if (elapsedMs() < Math.min(lastReportAtMs + reportEveryMs, durationMs)) continue;
+    const recent = samplesBetween(lastReportAtMs);
+    lastReportAtMs = elapsedMs();
     await show(
-      `${Math.round(lastReportMs / 60_000)} min: ${round} rounds, ${failedRounds} failed, ${late} late`,
+      `${Math.round(lastReportAtMs / 60_000)} min: ${round} rounds, ${failedRounds} failed, ${lateRounds} late`,
       recent,
     );
   }
   const spanMs = Math.max(durationMs * averagingFraction, 3 * roundMs);
   return {
-    middle: meanOf(samplesBetween((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
-    threeQuarters: meanOf(samplesBetween(0.75 * durationMs - spanMs, 0.75 * durationMs)),
-    end: meanOf(samplesBetween(durationMs - spanMs)),
+    middle: averageSamples(samplesBetween((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
+    threeQuarters: averageSamples(samplesBetween(0.75 * durationMs - spanMs, 0.75 * durationMs)),
+    end: averageSamples(samplesBetween(durationMs - spanMs)),
   };
 }

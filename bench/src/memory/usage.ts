@@ -67,7 +67,7 @@ export function sumOf(usages: readonly Usage[], divisor = 1): Usage {
 }
 
 /** The mean of each component, and their sum under the name `all`. */
-export function meanOf(samples: readonly Sample[]): Sample {
+export function averageSamples(samples: readonly Sample[]): Sample {
   const means = new Map<string, Usage>();
   for (const name of new Set(samples.flatMap((sample) => [...sample.keys()]))) {
     const usages = samples.flatMap((sample) => sample.get(name) ?? []);

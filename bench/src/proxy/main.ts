@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { benchNftables, formatNftablesResults } from './nftables.js';
 import { type ProxyServer, type Servers, startServers } from './servers.js';
@@ -70,7 +70,7 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
     }
     const selectedRows = rows.filter(({ name }) => options.only === undefined || name.includes(options.only));
     const nftables = await benchNftables(selectedRows, options);
-    const report = { ...machine(options.root), clients, results, nftables };
+    const report = { ...describeMachine(options.root), clients, results, nftables };
     if (options.json) process.stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
     else process.stdout.write(`${formatReport(report)}\n${formatNftablesResults(nftables)}`);
   } finally {
@@ -87,8 +87,8 @@ async function measureAlternately(
   const pairs: SamplePair[] = [];
   // The first round warms up the JIT compiler, and its result is discarded.
   for (let turn = 0; turn <= count; turn += 1) {
-    const isReverse = turn % 2 === 1;
-    const kubeProxySample = isReverse ? await measure(kubeProxy, row) : undefined;
+    const isKubeProxyFirst = turn % 2 === 1;
+    const kubeProxySample = isKubeProxyFirst ? await measure(kubeProxy, row) : undefined;
     const sample = await measure(haproxy, row);
     pairs.push({ haproxy: sample, kubeProxy: kubeProxySample ?? (await measure(kubeProxy, row)) });
   }

@@ -18,7 +18,7 @@ export interface RequestRow {
   readonly headers: readonly string[];
 }
 
-export interface KernelResult {
+export interface NftablesResult {
   readonly name: string;
   readonly unit: string;
   readonly haproxy: number;
@@ -57,13 +57,13 @@ const setUpNode = `ip link set lo up && ip addr add ${nodeIp}/32 dev lo && echo 
 export async function benchNftables(
   rows: readonly RequestRow[],
   { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
-): Promise<readonly KernelResult[] | string> {
+): Promise<readonly NftablesResult[] | string> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-nftables-'));
   chmodSync(directory, 0o755); // nginx reads its files as another user.
   const children: ChildProcess[] = [];
   try {
     const clientPid = await startTestNetwork(directory, children);
-    const measure = async (to: string, { path, headers }: RequestRow) => {
+    const measureRate = async (to: string, { path, headers }: RequestRow) => {
       const headerArgs = headers.flatMap((header) => ['-H', header]);
       const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...headerArgs, `http://${to}${path}`];
       const output = await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'wrk', ...args]);
@@ -71,13 +71,13 @@ export async function benchNftables(
       if (!(rate > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
       return rate;
     };
-    const results: KernelResult[] = [];
+    const results: NftablesResult[] = [];
     for (const row of rows) {
       const samples: { readonly haproxy: number; readonly nftables: number }[] = [];
       for (let round = 0; round < rounds; round += 1)
         samples.push({
-          haproxy: await measure(`${nodeIp}:${haproxyPort}`, row),
-          nftables: await measure(serviceIp, row),
+          haproxy: await measureRate(`${nodeIp}:${haproxyPort}`, row),
+          nftables: await measureRate(serviceIp, row),
         });
       results.push({
         name: row.name,
@@ -103,18 +103,18 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
     await startNamespace(children),
     await startNamespace(children),
   ];
-  const onNode = [`--net=/proc/${nodePid}/ns/net`];
-  await run('nsenter', [...onNode, 'sh', '-c', setUpNode]);
+  const nodeNetnsArgs = [`--net=/proc/${nodePid}/ns/net`];
+  await run('nsenter', [...nodeNetnsArgs, 'sh', '-c', setUpNode]);
   for (const [device, address, pid] of [
     ['client', clientIp, clientPid],
     ['server', serverIp, server],
   ] as const)
-    await run('nsenter', [...onNode, 'sh', '-c', connectPodScript, 'sh', device, address, `${pid}`]);
+    await run('nsenter', [...nodeNetnsArgs, 'sh', '-c', connectPodScript, 'sh', device, address, `${pid}`]);
   const writeConfig = (name: string, text: string) => {
     writeFileSync(join(directory, name), text);
     return join(directory, name);
   };
-  const nginx = [
+  const nginxCommand = [
     'nginx',
     '-c',
     writeConfig('nginx.conf', nginxConfig(directory, `${serverIp}:80`)),
@@ -123,9 +123,9 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
   ];
   const haproxyAddress = `${nodeIp}:${haproxyPort}`;
   const haproxy = ['haproxy', '-f', writeConfig('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`))];
-  children.push(spawn('nsenter', [`--net=/proc/${server}/ns/net`, ...nginx], { stdio: 'ignore' }));
-  children.push(spawn('nsenter', [...onNode, ...haproxy], { stdio: 'ignore' }));
-  await applyRules(onNode);
+  children.push(spawn('nsenter', [`--net=/proc/${server}/ns/net`, ...nginxCommand], { stdio: 'ignore' }));
+  children.push(spawn('nsenter', [...nodeNetnsArgs, ...haproxy], { stdio: 'ignore' }));
+  await applyRules(nodeNetnsArgs);
   const waitScript = `until wget -q -O /dev/null http://${haproxyAddress}/; do sleep 0.1; done`;
   await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'timeout', '10', 'sh', '-c', waitScript]);
   return clientPid;
@@ -205,7 +205,7 @@ function run(command: string, args: readonly string[]): Promise<string> {
   });
 }
 
-export function formatNftablesResults(results: readonly KernelResult[] | string): string {
+export function formatNftablesResults(results: readonly NftablesResult[] | string): string {
   if (typeof results === 'string') return `--proxy-mode nftables was not measured: ${results}\n`;
   const lines = results.map(({ name, unit, haproxy, nftables, ratio }) =>
     [

@@ -10,7 +10,7 @@ import { flagArgs } from '../flags.js';
 const startTimeoutMs = 10_000;
 /** Clock ticks per second in /proc (USER_HZ): 100 on every Linux system that Node.js supports. */
 const ticksPerSecond = 100;
-const largeBytes = 1_000_000;
+const largeFileBytes = 1_000_000;
 
 export interface ProxyServer {
   readonly name: 'HAProxy' | 'kube-proxy';
@@ -82,8 +82,8 @@ function writeConfig(directory: string, name: string, text: string): string {
 }
 
 /** `listen` has the form HOST:PORT. Also writes the file that nginx serves at /large. */
-export function nginxConfig(directory: string, listen: string): string {
-  writeFileSync(join(directory, 'large'), Buffer.alloc(largeBytes));
+export function nginxConfig(directory: string, listenAddress: string): string {
+  writeFileSync(join(directory, 'large'), Buffer.alloc(largeFileBytes));
   return `
 daemon off;
 master_process off;
@@ -99,7 +99,7 @@ http {
   uwsgi_temp_path ${directory};
   scgi_temp_path ${directory};
   server {
-    listen ${listen} backlog=4096;
+    listen ${listenAddress} backlog=4096;
     location = / { return 200 "hello"; }
     location = /large { root ${directory}; }
   }

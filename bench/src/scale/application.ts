@@ -67,7 +67,7 @@ export class Application {
   }
 
   /** Stops a node's heartbeats until its pods are evicted. */
-  async loseNode(): Promise<void> {
+  async failNode(): Promise<void> {
     const kubectl = this.#cluster.kubectl();
     await kubectl('annotate', 'node', 'hollow-0', 'hollow.kubelab.dev/heartbeat=stop');
     const listNodePods = () => kubectl('get', 'pods', '--field-selector', 'spec.nodeName=hollow-0');

@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, type TestCluster } from '@kubelab/e2e';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { Application } from './application.js';
 import { type Cost, measureCost, type Usage } from './cost.js';
@@ -40,19 +40,19 @@ interface ScaleOptions {
 export async function benchScale({ root, sizes, json }: ScaleOptions): Promise<void> {
   if (!sizes.every((pods) => pods >= 100 && pods <= 1_500 && pods % 100 === 0))
     throw new Error('--sizes takes hundreds of pods, up to 1500');
-  const machineInfo = machine(root);
+  const machineInfo = describeMachine(root);
   const print = (line: string) => process.stdout.write(`${line}\n`);
   if (!json) print(`${machineInfo.machine}, commit ${machineInfo.commit}`);
   const results: object[] = [];
   for (const pods of sizes)
-    for await (const { hours, costs } of measure(root, pods)) {
+    for await (const { hours, costs } of measureAtSize(root, pods)) {
       results.push({ pods, hours, costs });
       if (!json) print([`${pods} pods, ${hours} h of history`, ...costs.map(formatCost)].join('\n'));
     }
   if (json) print(JSON.stringify({ name: 'scale', ...machineInfo, results }, undefined, 2));
 }
 
-async function* measure(root: string, pods: number): AsyncGenerator<{ hours: number; costs: Cost[] }> {
+async function* measureAtSize(root: string, pods: number): AsyncGenerator<{ hours: number; costs: Cost[] }> {
   const cluster = new BenchCluster(root);
   const { processes } = cluster;
   const { dataDirectory, kubelab } = processes;
@@ -91,7 +91,7 @@ async function recordEpisode({ kubelab, dataDirectory }: TestCluster, applicatio
   const episodeFromMs = Date.now();
   await application.rollOut();
   await kubelab('kill', 'leader');
-  await application.loseNode();
+  await application.failNode();
   await kubelab('stop', 'history-0');
   const directory = join(dataDirectory, 'recording');
   cpSync(join(dataDirectory, 'history-0'), directory, { recursive: true });

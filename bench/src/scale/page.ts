@@ -36,7 +36,7 @@ export async function measureDashboardCosts(
       .sort((a, b) => b.cpuTime - a.cpuTime);
     if (renderer === undefined) throw new Error('Chromium has no renderer');
     const costs: Cost[] = [];
-    const measure = async (name: string, work: () => Promise<unknown>) => {
+    const measureAction = async (name: string, work: () => Promise<unknown>) => {
       const usage = startUsageMeter(renderer.id);
       costs.push(await measureCost(`page: ${name}`, () => work().then(usage), historyPid));
     };
@@ -45,11 +45,11 @@ export async function measureDashboardCosts(
     await page.waitForSelector('[data-pod]');
     await sleep(idleMs);
     for (const [view, selector] of views)
-      await measure(`open ${view || 'topology'}`, () =>
+      await measureAction(`open ${view || 'topology'}`, () =>
         open(`#/${view}`).then(() => page.waitForSelector(selector)),
       );
-    await measure('topology, the next 5 s', () => sleep(idleMs));
-    await measure('topology during a rollout', () => application.rollOut());
+    await measureAction('topology, the next 5 s', () => sleep(idleMs));
+    await measureAction('topology during a rollout', () => application.rollOut());
     if (errors.length > 0) throw new Error(`the page has failed: ${errors.join('; ')}`);
     return costs;
   } finally {

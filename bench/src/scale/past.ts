@@ -97,14 +97,14 @@ function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, pas
   const timeOf = (order: number) => episodeFromMs - pastMs + Math.floor((order * pastMs) / blockCount);
   for (let firstBlock = 0; firstBlock < blockCount; firstBlock += blocksPerSegment) {
     const length = Math.min(blocksPerSegment, blockCount - firstBlock);
-    const blocks = Array.from({ length }, (_, index) => logBlock(firstBlock + index, timeOf(firstBlock + index), pods));
+    const blocks = Array.from({ length }, (_, index) => buildLogBlock(firstBlock + index, timeOf(firstBlock + index), pods));
     const segmentNumber = String(firstBlock / blocksPerSegment + 1).padStart(10, '0');
     const name = `${segmentNumber}-${timeOf(firstBlock)}-${timeOf(firstBlock + length - 1)}.segment`;
     writeFileSync(`${directory}/${name}`, Buffer.concat(blocks.flat()));
   }
 }
 
-function logBlock(order: number, timeMs: number, pods: number): Uint8Array[] {
+function buildLogBlock(order: number, timeMs: number, pods: number): Uint8Array[] {
   const app = `app-${Math.floor((order % pods) / podsPerService)}`;
   const pod = order === 0 ? earlyPod : `${app}-${order % podsPerService}`;
   const uid = pod.padEnd(36, '0');

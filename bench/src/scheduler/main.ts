@@ -3,7 +3,7 @@ import { MemoryApi } from '@kubelab/client/memory-api';
 import { defaultConfiguration, Scheduler } from '@kubelab/scheduler';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { buildHollowNode, type Workload, workloads } from './workloads.js';
 
 /** A workload that takes longer is stopped, and its results up to then are reported. */
@@ -39,7 +39,7 @@ const round = (value: number, digits: number) => Number(value.toFixed(digits));
  * Runs a complete scheduler with informers, queue and bindings in this process. An in-memory replacement for
  * the apiserver encodes every object as JSON. The time runs from creating the first pod to the last binding.
  */
-async function measure(workload: Workload, options: SchedulerBenchOptions): Promise<Metrics> {
+async function measureWorkload(workload: Workload, options: SchedulerBenchOptions): Promise<Metrics> {
   const world = createRealWorld({ host: 'bench' });
   const api = new MemoryApi();
   const { log } = silentTelemetry(world, 'scheduler', 'bench');
@@ -56,8 +56,8 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const cycleTimesMs: number[] = [];
   scheduler.onDecision = ({ tookMs }) => cycleTimesMs.push(tookMs);
   scheduler.start();
-  const leading = scheduler.lead(stop.signal);
-  while (!scheduler.leads) await wait();
+  const schedulingLoop = scheduler.lead(stop.signal);
+  while (!scheduler.isLeader) await wait();
   const pods = workload.pendingPods(options.pods);
   const startedMs = performance.now();
   const startedCpu = process.cpuUsage();
@@ -68,7 +68,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const cpuUsed = process.cpuUsage(startedCpu);
   stop.abort();
   scheduler.stop();
-  await leading;
+  await schedulingLoop;
   cycleTimesMs.sort((a, b) => a - b);
   const quantile = (share: number) =>
     cycleTimesMs[Math.min(cycleTimesMs.length - 1, Math.floor(cycleTimesMs.length * share))] ?? 0;
@@ -87,11 +87,11 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
 }
 
 export async function benchScheduler(options: SchedulerBenchOptions): Promise<void> {
-  const machineInfo = machine(options.root);
+  const machineInfo = describeMachine(options.root);
   const rows: Metrics[] = [];
   for (const workload of workloads) {
     if (options.only !== undefined && !workload.name.includes(options.only)) continue;
-    const metrics = await measure(workload, options);
+    const metrics = await measureWorkload(workload, options);
     rows.push(metrics);
     if (!options.json)
       process.stdout.write(

@@ -69,8 +69,8 @@ function buildPod(name: string, labels: Record<string, string>, spec: Spec = {},
   };
 }
 
-const generatePods = (count: number, make: (index: number) => Pod) =>
-  Array.from({ length: count }, (_, index) => make(index));
+const generatePods = (count: number, createPod: (index: number) => Pod) =>
+  Array.from({ length: count }, (_, index) => createPod(index));
 const plainPods = (count: number) => generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'bench' }));
 const replicaSet = {
   resource: 'replicasets',

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 
 /** The part of `kubelab shake -o json` that is used here. */
 interface Report {
@@ -33,17 +33,17 @@ const operatorCommands: Readonly<Record<string, readonly string[]>> = {
 export function benchShake(options: Options): void {
   const { root, rounds, jobs, only = '', json } = options;
   const table = readFileSync(join(root, 'examples/shake/README.md'), 'utf8');
-  const mistakes = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
+  const buggyVariants = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
     ([, operator = '', variant = '']) => ({ operator, variant }),
   );
   const correctVariants = Object.keys(operatorCommands).map((operator) => ({ operator, variant: 'correct' }));
-  const searches = [...mistakes, ...Array.from({ length: rounds }, () => correctVariants).flat()];
+  const searches = [...buggyVariants, ...Array.from({ length: rounds }, () => correctVariants).flat()];
   const print = (line: string) => (json ? process.stderr : process.stdout).write(`${line}\n`);
-  print(`${Object.values(machine(root)).join(', commit ')}, --jobs ${jobs}`);
+  print(`${Object.values(describeMachine(root)).join(', commit ')}, --jobs ${jobs}`);
   const rows = searches
     .filter(({ operator, variant }) => `${operator} ${variant}`.includes(only))
     .map((subject) => {
-      const row = measure(options, subject);
+      const row = runSearch(options, subject);
       const outcomes = Object.entries(row.outcomes).map(([outcome, count]) => `${count} ${outcome}`);
       const timesText = `${row.secondsPerPlan.toFixed(2)} s a plan, ${Math.round(row.seconds)} s in all`;
       print(
@@ -56,10 +56,10 @@ export function benchShake(options: Options): void {
     return `${matchingRows.filter(({ findings }) => findings.length > 0).length} of ${matchingRows.length}`;
   };
   print(`mistakes found: ${share(false)}; searches of correct operators with a finding: ${share(true)}`);
-  if (json) process.stdout.write(`${JSON.stringify({ ...machine(root), jobs: Number(jobs), rows })}\n`);
+  if (json) process.stdout.write(`${JSON.stringify({ ...describeMachine(root), jobs: Number(jobs), rows })}\n`);
 }
 
-function measure({ root, jobs }: Options, { operator, variant }: { operator: string; variant: string }) {
+function runSearch({ root, jobs }: Options, { operator, variant }: { operator: string; variant: string }) {
   const cwd = join(root, 'examples/shake');
   const shake = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
   const operatorCommand = [...(operatorCommands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];

@@ -15,12 +15,12 @@ export function drawChart(
   results: readonly RowResult[],
   runInfo: { readonly machine: string; readonly commit: string; readonly versions: string },
 ): string {
-  const max = Math.max(10, ...results.map(({ ratio }) => ratio));
-  const min = Math.min(0.5, ...results.map(({ ratio }) => ratio));
-  const scale = (width - marginLeft - right) / Math.log(max / min);
-  const x = (ratio: number) => marginLeft + Math.log(ratio / min) * scale;
+  const ratioMax = Math.max(10, ...results.map(({ ratio }) => ratio));
+  const ratioMin = Math.min(0.5, ...results.map(({ ratio }) => ratio));
+  const scale = (width - marginLeft - right) / Math.log(ratioMax / ratioMin);
+  const x = (ratio: number) => marginLeft + Math.log(ratio / ratioMin) * scale;
   const height = top + results.length * rowHeight + 34;
-  const ticks = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= min && tick <= max);
+  const ticks = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= ratioMin && tick <= ratioMax);
   const gridLines = ticks.map(
     (tick) =>
       `<line x1="${x(tick)}" x2="${x(tick)}" y1="${top - 6}" y2="${height - 28}" class="${tick === 1 ? 'one' : 'grid'}"/>` +
@@ -31,7 +31,7 @@ export function drawChart(
     const [barLeft, to] = [Math.min(x(1), x(result.ratio)), Math.max(x(1), x(result.ratio))];
     const barClass = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
     const unit = result.unit === '/s' ? '/s' : ` ${result.unit}`;
-    const metrics = [result.kubelab, result.etcd].map(({ value }) =>
+    const valueLabels = [result.kubelab, result.etcd].map(({ value }) =>
       Math.round(value).toLocaleString('en-US'),
     );
     return (
@@ -39,7 +39,7 @@ export function drawChart(
       `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, to - barLeft)}" height="16" rx="3" class="${barClass}"/>` +
       `<line x1="${x(result.goal)}" x2="${x(result.goal)}" y1="${y}" y2="${y + 22}" class="goal"/>` +
       `<text x="${Math.max(to, x(result.goal)) + 6}" y="${y + 15}" class="strong">${result.ratio.toFixed(result.ratio < 2 ? 2 : 1)}x</text>` +
-      `<text x="${width - 8}" y="${y + 15}" text-anchor="end" class="small">${metrics.join(' | ')}${unit}</text>`
+      `<text x="${width - 8}" y="${y + 15}" text-anchor="end" class="small">${valueLabels.join(' | ')}${unit}</text>`
     );
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="system-ui, sans-serif"

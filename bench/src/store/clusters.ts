@@ -42,8 +42,8 @@ export abstract class StoreCluster {
     mkdirSync(this.directory, { recursive: true });
     for (const member of memberIndexes.length > 0 ? memberIndexes : members) {
       const [program = '', ...args] = this.memberCommand(member);
-      const log = openSync(join(this.directory, `${member}.log`), 'a');
-      this.#processes.set(member, spawn(program, args, { stdio: ['ignore', log, log] }));
+      const logFd = openSync(join(this.directory, `${member}.log`), 'a');
+      this.#processes.set(member, spawn(program, args, { stdio: ['ignore', logFd, logFd] }));
     }
   }
 
@@ -67,10 +67,10 @@ export abstract class StoreCluster {
   }
 
   /** Runs the load driver with one task, and returns its report. */
-  async job(job: Omit<DriverTask, 'endpoints' | keyof Tls>): Promise<DriverReport> {
+  async runDriver(taskOptions: Omit<DriverTask, 'endpoints' | keyof Tls>): Promise<DriverReport> {
     const [program = '', ...args] = this.driverCommand();
     const endpoints = members.map((member) => this.endpoint(member));
-    const task: DriverTask = { ...job, endpoints, ...this.tlsOf('driver') };
+    const task: DriverTask = { ...taskOptions, endpoints, ...this.tlsOf('driver') };
     const { stdout } = await execFileAsync(program, [...args, JSON.stringify(task)], {
       timeout: jobTimeoutMs,
       maxBuffer: driverOutputBytesMax,
@@ -109,12 +109,12 @@ export abstract class StoreCluster {
     return Math.max(...sizes);
   }
 
-  protected log(member: number): string {
+  protected readLog(member: number): string {
     return readFileSync(join(this.directory, `${member}.log`), 'utf8');
   }
 
   /** Finds the leader in the members' logs: the one that was elected last. */
-  abstract leader(): number;
+  abstract findLeader(): number;
 }
 
 /**
@@ -176,9 +176,9 @@ export class KubelabCluster extends StoreCluster {
     return [process.execPath, ...nodeFlags(), join(this.#root, 'bench/dist/src/store/driver-main.js')];
   }
 
-  leader(): number {
+  findLeader(): number {
     const terms = members.map((member) => {
-      const leaderLogLines = this.log(member)
+      const leaderLogLines = this.readLog(member)
         .split('\n')
         .filter((line) => line.includes('"role":"leader"'));
       return Number(/"term":(\d+)/.exec(leaderLogLines.at(-1) ?? '')?.[1] ?? 0);
@@ -250,9 +250,9 @@ export class EtcdCluster extends StoreCluster {
     return [this.#driverPath];
   }
 
-  leader(): number {
+  findLeader(): number {
     const terms = members.map((member) => {
-      const leaderLogLines = [...this.log(member).matchAll(/became leader at term (\d+)/g)];
+      const leaderLogLines = [...this.readLog(member).matchAll(/became leader at term (\d+)/g)];
       return Number(leaderLogLines.at(-1)?.[1] ?? 0);
     });
     return terms.indexOf(Math.max(...terms));

@@ -42,7 +42,7 @@ class Driver {
       case 'fill':
         return this.#fillStore();
       case 'longestGap':
-        return this.#longestGap();
+        return this.#measureLongestGap();
       case 'untilWritten':
         return this.#untilWritten();
       default:
@@ -50,8 +50,8 @@ class Driver {
     }
   }
 
-  #store(loop: number): Store {
-    const store = this.#stores[loop % this.#stores.length];
+  #store(clientIndex: number): Store {
+    const store = this.#stores[clientIndex % this.#stores.length];
     if (store === undefined) throw new Error('a job needs a connection');
     return store;
   }
@@ -64,7 +64,7 @@ class Driver {
     return { compare: [], success: [{ type: 'put', key, value: this.#value }], failure: [] };
   }
 
-  async #operate(store: Store, lease: bigint): Promise<void> {
+  async #runOperation(store: Store, lease: bigint): Promise<void> {
     const key = this.#keyAt(this.#nextKeyIndex);
     this.#nextKeyIndex += 1;
     switch (this.#task.operation) {
@@ -106,20 +106,20 @@ class Driver {
         const lease =
           operation === 'keepAlive' ? (await store.leaseGrant({ id: 0n, ttl: leaseSeconds })).id : 0n;
         // Connect before the measurement starts.
-        await this.#operate(store, lease);
+        await this.#runOperation(store, lease);
         return lease;
       }),
     );
     const fromMs = now() + warmUpSeconds * 1_000;
     const untilMs = fromMs + seconds * 1_000;
     const latenciesMs: number[] = [];
-    const loop = async (store: Store, lease: bigint) => {
+    const runClient = async (store: Store, lease: bigint) => {
       for (let sentAtMs = now(); sentAtMs < untilMs; sentAtMs = now()) {
-        await this.#operate(store, lease);
+        await this.#runOperation(store, lease);
         if (sentAtMs > fromMs) latenciesMs.push(now() - sentAtMs);
       }
     };
-    await Promise.all(leases.map((lease, n) => loop(this.#store(n), lease)));
+    await Promise.all(leases.map((lease, n) => runClient(this.#store(n), lease)));
     return summary(latenciesMs, (now() - fromMs) / 1_000);
   }
 
@@ -158,7 +158,7 @@ class Driver {
     const { clients, keys } = this.#task;
     const { clock } = this.#world;
     const startedMs = clock.monotonicMs();
-    const loop = async (store: Store) => {
+    const writeBatches = async (store: Store) => {
       for (let firstIndex = this.#nextKeyIndex; firstIndex < keys; firstIndex = this.#nextKeyIndex) {
         this.#nextKeyIndex += fillBatchSize;
         const count = Math.min(fillBatchSize, keys - firstIndex);
@@ -170,7 +170,7 @@ class Driver {
         await store.txn({ compare: [], success, failure: [] });
       }
     };
-    await Promise.all(Array.from({ length: clients }, (_, n) => loop(this.#store(n))));
+    await Promise.all(Array.from({ length: clients }, (_, n) => writeBatches(this.#store(n))));
     return { operations: keys, seconds: (clock.monotonicMs() - startedMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 
@@ -191,10 +191,10 @@ class Driver {
    * Writes continuously while members fail. Reports the longest time without an acknowledged write in both
    * `p50Ms` and `p99Ms`.
    */
-  async #longestGap(): Promise<DriverReport> {
+  async #measureLongestGap(): Promise<DriverReport> {
     const { clock } = this.#world;
     const untilMs = clock.monotonicMs() + this.#task.seconds * 1_000;
-    let lastMs: number | undefined;
+    let lastWriteAtMs: number | undefined;
     let longestGapMs = 0;
     let writeCount = 0;
     while (clock.monotonicMs() < untilMs) {
@@ -206,8 +206,8 @@ class Driver {
         );
       if (!isAcknowledged) continue;
       const nowMs = clock.monotonicMs();
-      if (lastMs !== undefined) longestGapMs = Math.max(longestGapMs, nowMs - lastMs);
-      lastMs = nowMs;
+      if (lastWriteAtMs !== undefined) longestGapMs = Math.max(longestGapMs, nowMs - lastWriteAtMs);
+      lastWriteAtMs = nowMs;
       writeCount += 1;
     }
     return { operations: writeCount, seconds: this.#task.seconds, p50Ms: longestGapMs, p99Ms: longestGapMs };

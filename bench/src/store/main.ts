@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { drawChart } from './chart.js';
 import { type StoreCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type Tls } from './clusters.js';
 import {
@@ -112,10 +112,10 @@ async function compareRow(
     measurements.kubelab.push(await row.measure(kubelab, options));
     measurements.etcd.push(await row.measure(etcd, options));
   }
-  const [ours, theirs] = [median(measurements.kubelab), median(measurements.etcd)];
-  const ratio = row.unit === '/s' ? ours.value / theirs.value : theirs.value / ours.value;
+  const [kubelabMedian, theirs] = [median(measurements.kubelab), median(measurements.etcd)];
+  const ratio = row.unit === '/s' ? kubelabMedian.value / theirs.value : theirs.value / kubelabMedian.value;
   const { name, unit, goal } = row;
-  const result = { name, unit, goal, kubelab: ours, etcd: theirs, ratio };
+  const result = { name, unit, goal, kubelab: kubelabMedian, etcd: theirs, ratio };
   process.stderr.write(`${formatResult(result)}\n`);
   return result;
 }
@@ -129,14 +129,14 @@ function median(measurements: readonly Measurement[]): Measurement {
 
 function formatMeasurement({ value, p50Ms, p99Ms }: Measurement, unit: Row['unit']): string {
   const valueText = Math.round(value).toLocaleString('en-US');
-  const latency =
+  const latencyText =
     p50Ms === undefined || p50Ms === 0 ? '' : `, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms?.toFixed(1)} ms`;
-  return `${valueText}${unit === '/s' ? '' : ' '}${unit}${latency}`;
+  return `${valueText}${unit === '/s' ? '' : ' '}${unit}${latencyText}`;
 }
 
 function formatResult({ name, unit, goal, kubelab, etcd, ratio }: RowResult): string {
-  const met = ratio >= goal ? ' ' : '!';
-  return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${formatMeasurement(kubelab, unit)}  |  ${formatMeasurement(etcd, unit)}`;
+  const goalMarker = ratio >= goal ? ' ' : '!';
+  return `${goalMarker} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${formatMeasurement(kubelab, unit)}  |  ${formatMeasurement(etcd, unit)}`;
 }
 
 function printReport(
@@ -145,7 +145,7 @@ function printReport(
   clusters: readonly StoreCluster[],
 ): void {
   const versions = clusters.map(({ name, version }) => `${name} (${version})`).join(' and ');
-  const runInfo = { ...machine(options.root), versions, rounds: options.rounds, seconds: options.seconds };
+  const runInfo = { ...describeMachine(options.root), versions, rounds: options.rounds, seconds: options.seconds };
   if (options.chart !== undefined) writeFileSync(options.chart, drawChart(results, runInfo));
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'store', ...runInfo, results }, undefined, 2)}\n`);

@@ -58,7 +58,7 @@ function rateRow(
     unit: '/s',
     goal,
     measure: async (cluster, { seconds }) => {
-      const job = {
+      const task = {
         operation,
         clients,
         connections,
@@ -67,7 +67,7 @@ function rateRow(
         keys: keyCount,
         warmUpSeconds: warmUpSeconds + connections * warmUpSecondsPerConnection,
       };
-      const { operations, seconds: took, p50Ms, p99Ms } = await cluster.job(job);
+      const { operations, seconds: took, p50Ms, p99Ms } = await cluster.runDriver(task);
       return { value: operations / took, p50Ms, p99Ms };
     },
   };
@@ -103,7 +103,7 @@ export const failoverRow: Row = {
   goal: 1,
   measure: async (cluster) => {
     const seconds = 6;
-    const writing = cluster.job({
+    const writing = cluster.runDriver({
       operation: 'longestGap',
       clients: 1,
       connections: 1,
@@ -113,7 +113,7 @@ export const failoverRow: Row = {
       keys: 1,
     });
     await sleep(1_500);
-    const leader = cluster.leader();
+    const leader = cluster.findLeader();
     await cluster.stop('SIGKILL', leader);
     // For this operation, the driver reports the longest gap between writes in `p50Ms`.
     const { p50Ms } = await writing;
@@ -125,7 +125,7 @@ export const failoverRow: Row = {
 
 /** Writes `count` keys with values of `valueBytes`. */
 export async function fillStore(cluster: StoreCluster, count: number): Promise<void> {
-  await cluster.job({
+  await cluster.runDriver({
     operation: 'fill',
     clients: 20,
     connections: 4,
@@ -139,7 +139,7 @@ export async function fillStore(cluster: StoreCluster, count: number): Promise<v
 /** Returns the time from starting all members to the first successful write. */
 async function measureRestartMs(cluster: StoreCluster): Promise<number> {
   await cluster.stop();
-  const written = cluster.job({
+  const written = cluster.runDriver({
     operation: 'untilWritten',
     clients: 1,
     connections: 1,
@@ -199,7 +199,7 @@ export async function untilWritable(cluster: StoreCluster): Promise<void> {
   const probe = { operation: 'fill', clients: 1, connections: 1, warmUpSeconds: 0, seconds: 0 } as const;
   for (;;) {
     try {
-      await cluster.job({ ...probe, valueBytes: 1, keys: 1 });
+      await cluster.runDriver({ ...probe, valueBytes: 1, keys: 1 });
       return;
     } catch (error) {
       if (performance.now() > deadlineMs) throw error;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiCluster } from '../api/server.js';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 
 export interface TraceBenchOptions {
@@ -107,14 +107,14 @@ async function measureRow(
       if (samples !== undefined) await measureSlice(cluster, samples, row);
     }
   }
-  const [off] = allSamples;
+  const [baselineSamples] = allSamples;
   return allSamples.map(({ name, cpuUs, perSecond }) => ({
     row: row.name,
     variant: name,
     rounds: cpuUs.length,
     perSecond: median(perSecond),
     cpuUs: median(cpuUs),
-    morePercent: medianWithInterval(cpuUs.map((us, round) => 100 * (us / (off?.cpuUs[round] ?? us) - 1))),
+    morePercent: medianWithInterval(cpuUs.map((us, round) => 100 * (us / (baselineSamples?.cpuUs[round] ?? us) - 1))),
   }));
 }
 
@@ -175,7 +175,7 @@ function medianWithInterval(values: readonly number[]) {
 }
 
 function printReport({ root, json }: TraceBenchOptions, figures: readonly Measurement[]): void {
-  const runInfo = { ...machine(root), rounds: Math.min(...figures.map(({ rounds }) => rounds)) };
+  const runInfo = { ...describeMachine(root), rounds: Math.min(...figures.map(({ rounds }) => rounds)) };
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'trace', ...runInfo, figures }, undefined, 2)}\n`);
     return;

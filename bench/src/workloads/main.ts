@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Deployment, deploymentKind } from '@kubelab/api';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
 import { measurePodTimes, type PodTimes } from './pod-times.js';
 import { type ProcessMetrics, processMetrics } from './process-metrics.js';
@@ -11,7 +11,7 @@ const settleMs = 10_000;
 const idleAfterMs = 60_000;
 /** How long idle usage is measured. It is long enough to include infrequent background work. */
 const idleForMs = 60_000;
-const loadedPods = 50;
+const loadPodCount = 50;
 
 interface WorkloadsOptions {
   readonly root: string;
@@ -35,12 +35,12 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
       pods: options.pods,
     },
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
-  const machineInfo = machine(options.root);
+  const machineInfo = describeMachine(options.root);
   const lines = await benchPodStarts(options);
   for (const { name, nodes, hollowNodes, pods } of rows) {
     const cluster = new BenchCluster(options.root);
     let podTimes: PodTimes | undefined;
-    let metrics: Metrics;
+    let metrics: MetricsByComponent;
     try {
       await cluster.up(nodes, hollowNodes);
       const client = await cluster.connect();
@@ -60,20 +60,20 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
   if (!options.json) process.stdout.write(`${machineInfo.machine}, commit ${machineInfo.commit}\n`);
 }
 
-type Metrics = ReadonlyMap<
+type MetricsByComponent = ReadonlyMap<
   string,
   ProcessMetrics & { readonly kind: string; readonly cpuPercent: number; readonly usedSeconds: number }
 >;
 
 /** CPU seconds by kind of component. Other work on the machine changes them only slightly. */
-function cpuSecondsByKind(metrics: Metrics): { readonly cpuSeconds: Readonly<Record<string, number>> } {
+function cpuSecondsByKind(metrics: MetricsByComponent): { readonly cpuSeconds: Readonly<Record<string, number>> } {
   const cpuSeconds: Record<string, number> = {};
   for (const { kind, usedSeconds } of metrics.values())
     cpuSeconds[kind] = Number(((cpuSeconds[kind] ?? 0) + usedSeconds).toFixed(2));
   return { cpuSeconds };
 }
 
-function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics: Metrics): string[] {
+function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics: MetricsByComponent): string[] {
   const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = podTimes ?? {};
   const used = Object.entries(cpuSecondsByKind(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
   const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
@@ -89,25 +89,25 @@ function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics:
  */
 export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json'>): Promise<void> {
   const cluster = new BenchCluster(options.root);
-  let idle: Metrics;
-  let loaded: Metrics;
+  let idleUsage: MetricsByComponent;
+  let loadedUsage: MetricsByComponent;
   try {
     await cluster.up(2, 0);
     await sleep(idleAfterMs);
-    idle = await measureComponents(cluster, () => sleep(idleForMs));
+    idleUsage = await measureComponents(cluster, () => sleep(idleForMs));
     const client = await cluster.connect();
-    loaded = await measureComponents(cluster, async () => {
-      await measurePodTimes(client, { name: 'load', pods: loadedPods, probed: true });
+    loadedUsage = await measureComponents(cluster, async () => {
+      await measurePodTimes(client, { name: 'load', pods: loadPodCount, probed: true });
       await client.for<Deployment>(deploymentKind).delete({ namespace: 'default', name: 'load' });
       await sleep(settleMs);
     });
   } finally {
     await cluster.remove();
   }
-  printMemoryReport(options, idle, loaded);
+  printMemoryReport(options, idleUsage, loadedUsage);
 }
 
-export async function measureComponents(cluster: BenchCluster, work: () => Promise<void>): Promise<Metrics> {
+export async function measureComponents(cluster: BenchCluster, work: () => Promise<void>): Promise<MetricsByComponent> {
   const runningComponents = (await cluster.processes.components()).flatMap(({ name, kind, pid }) =>
     pid === null ? [] : [{ name, kind, pid }],
   );
@@ -126,26 +126,26 @@ export async function measureComponents(cluster: BenchCluster, work: () => Promi
 
 function printMemoryReport(
   { root, json }: Pick<WorkloadsOptions, 'root' | 'json'>,
-  idle: Metrics,
-  loaded: Metrics,
+  idleUsage: MetricsByComponent,
+  loadedUsage: MetricsByComponent,
 ): void {
-  const machineInfo = machine(root);
-  const rows = [...idle].map(([name, idleMetrics]) => ({
+  const machineInfo = describeMachine(root);
+  const rows = [...idleUsage].map(([name, idleMetrics]) => ({
     name,
     idle: idleMetrics,
-    loaded: loaded.get(name),
+    loaded: loadedUsage.get(name),
   }));
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'memory', ...machineInfo, rows })}\n`);
     return;
   }
-  const mib = (bytes = 0) => (bytes / 2 ** 20).toFixed(0).padStart(5);
+  const formatMiB = (bytes = 0) => (bytes / 2 ** 20).toFixed(0).padStart(5);
   const formatRow = (name: string, whileIdle: ProcessMetrics, underLoad: ProcessMetrics | undefined, cpuPercents: readonly number[]) =>
     [
       name.padEnd(22),
-      ...[whileIdle.residentBytes, whileIdle.proportionalBytes, whileIdle.ownBytes].map(mib),
+      ...[whileIdle.residentBytes, whileIdle.proportionalBytes, whileIdle.ownBytes].map(formatMiB),
       ' |',
-      ...[underLoad?.residentBytes, underLoad?.proportionalBytes, underLoad?.ownBytes].map(mib),
+      ...[underLoad?.residentBytes, underLoad?.proportionalBytes, underLoad?.ownBytes].map(formatMiB),
       ' | ',
       ...cpuPercents.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
     ].join(' ');
@@ -170,7 +170,7 @@ function printMemoryReport(
   const loadedSum = sum(rows.map((row) => row.loaded));
   process.stdout.write(
     [
-      `MiB: resident, with shared pages divided, own | the same after ${loadedPods} pods came and went | CPU idle, then`,
+      `MiB: resident, with shared pages divided, own | the same after ${loadPodCount} pods came and went | CPU idle, then`,
       ...lines,
       formatRow('all', idleSum, loadedSum, [totalCpuPercent('idle'), totalCpuPercent('loaded')]),
       `${machineInfo.machine}, commit ${machineInfo.commit}`,

@@ -62,11 +62,11 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
   const execMs = await measureExec(cluster, client);
   await removeAll(client);
   const bytesBefore = await podMemory(node);
-  const secondsBefore = await nodeCpuSeconds(node);
-  const many = await measurePodTimes(client, { name: 'many', pods: manyPods, probed: true, image });
-  const cpuSecondsPerPod = ((await nodeCpuSeconds(node)) - secondsBefore) / manyPods;
+  const secondsBefore = await readNodeCpuSeconds(node);
+  const batchTimes = await measurePodTimes(client, { name: 'many', pods: manyPods, probed: true, image });
+  const cpuSecondsPerPod = ((await readNodeCpuSeconds(node)) - secondsBefore) / manyPods;
   const bytesPerPod = ((await podMemory(node)) - bytesBefore) / manyPods;
-  const batchMetrics = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
+  const batchMetrics = { manyPods, manyReadyMs: batchTimes.allReadyMs, bytesPerPod, cpuSecondsPerPod };
   return { oneReadyMs: median(probedTimesMs), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
 }
 
@@ -81,20 +81,20 @@ async function removeAll(client: Client): Promise<void> {
 async function measureExec(cluster: BenchCluster, client: Client): Promise<number | undefined> {
   const [pod] = (await client.for<Pod>(podKind).list({ namespace: 'default' })).items;
   const name = pod?.metadata.name ?? '';
-  const kubectl = (...args: readonly string[]): number | undefined => {
+  const timeOneCall = (...args: readonly string[]): number | undefined => {
     const startedMs = performance.now();
     const result = spawnSync('kubectl', ['--kubeconfig', cluster.processes.kubeconfig, ...args]);
     return result.status === 0 ? performance.now() - startedMs : undefined;
   };
   const timeKubectl = (...args: readonly string[]) =>
-    Array.from({ length: execRounds }, () => kubectl(...args)).flatMap((ms) => ms ?? []);
+    Array.from({ length: execRounds }, () => timeOneCall(...args)).flatMap((ms) => ms ?? []);
   const [execTimesMs, getTimesMs] = [timeKubectl('exec', name, '--', 'true'), timeKubectl('get', 'pod', name)];
   return execTimesMs.length === 0 ? undefined : Math.max(0, median(execTimesMs) - median(getTimesMs));
 }
 
 /** The kubelet and containerd, and the processes that they and their children have started. */
-async function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
-  const kubelets = (await cluster.processes.components()).flatMap(({ kind, pid }) =>
+async function listNodeProcesses({ cluster, containerdFolder }: StartedNode) {
+  const kubeletPids = (await cluster.processes.components()).flatMap(({ kind, pid }) =>
     kind === 'kubelet' ? [pid] : [],
   );
   const processesByPid = processes();
@@ -104,7 +104,7 @@ async function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
     ({ command }) => containerdFolder !== undefined && command.includes(containerdFolder),
   );
   const daemons = new Set([
-    ...kubelets,
+    ...kubeletPids,
     ...containerdProcesses.filter(({ parent }) => parent === process.pid).map(({ pid }) => pid),
   ]);
   const roots = new Set([...daemons, ...containerdProcesses.map(({ pid }) => pid)]);
@@ -116,15 +116,15 @@ async function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
   };
 }
 
-async function nodeCpuSeconds(node: StartedNode): Promise<number> {
-  const { daemons, started } = await nodeProcesses(node);
+async function readNodeCpuSeconds(node: StartedNode): Promise<number> {
+  const { daemons, started } = await listNodeProcesses(node);
   return [...daemons, ...started].reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
 }
 
 /** The memory of everything that the kubelet and containerd have started. */
 async function podMemory(node: StartedNode): Promise<number> {
   let bytes = 0;
-  for (const { pid } of (await nodeProcesses(node)).started) {
+  for (const { pid } of (await listNodeProcesses(node)).started) {
     try {
       bytes += processMetrics(pid).proportionalBytes;
     } catch {

@@ -1,7 +1,7 @@
 import { type Deployment, deploymentKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 
-const label = 'bench';
+const labelKey = 'bench';
 const timeoutMs = 600_000;
 
 export interface PodTimes {
@@ -28,7 +28,7 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
   const readyMs = new Map<string, number>();
   const stopping = new AbortController();
   const pods = client.for<Pod>(podKind);
-  const labelSelector = `${label}=${workload.name}`;
+  const labelSelector = `${labelKey}=${workload.name}`;
   const { resourceVersion } = await pods.list({ namespace: 'default', labelSelector });
   const watchUntilReady = async () => {
     const options = { namespace: 'default', labelSelector, resourceVersion };
@@ -53,7 +53,7 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
     clearTimeout(timer);
     stopping.abort();
   }
-  const lastMs = Math.max(...readyMs.values());
+  const lastReadyAtMs = Math.max(...readyMs.values());
   const durationsMs = [...readyMs]
     .map(([uid, atMs]) => atMs - (seenMs.get(uid) ?? atMs))
     .sort((a, b) => a - b);
@@ -61,14 +61,14 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
     Math.round(durationsMs[Math.min(durationsMs.length - 1, Math.floor(durationsMs.length * share))] ?? 0);
   return {
     pods: readyMs.size,
-    allReadyMs: Math.round(lastMs - startedMs),
+    allReadyMs: Math.round(lastReadyAtMs - startedMs),
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
   };
 }
 
 function buildDeployment({ name, pods, probed, image = 'kubelab/echo' }: WorkloadOptions): Deployment {
-  const labels = { [label]: name };
+  const labels = { [labelKey]: name };
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 };
   return {
     apiVersion: 'apps/v1',

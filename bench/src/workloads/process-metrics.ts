@@ -20,17 +20,17 @@ export interface ProcessMetrics {
 /** Reads the metrics of a process on this machine from /proc (Linux). */
 export function processMetrics(pid: number): ProcessMetrics {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
-  const kilobytes = (name: string) =>
+  const readKiB = (name: string) =>
     Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(rollup)?.[1] ?? 0);
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   // The command's name may contain any character, so parse what follows it: fields 12
   // and 13 are user and system time.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return {
-    residentBytes: kilobytes('Rss') * 1024,
-    proportionalBytes: kilobytes('Pss') * 1024,
-    ownBytes: (kilobytes('Private_Clean') + kilobytes('Private_Dirty')) * 1024,
-    anonymousBytes: kilobytes('Anonymous') * 1024,
+    residentBytes: readKiB('Rss') * 1024,
+    proportionalBytes: readKiB('Pss') * 1024,
+    ownBytes: (readKiB('Private_Clean') + readKiB('Private_Dirty')) * 1024,
+    anonymousBytes: readKiB('Anonymous') * 1024,
     cpuSeconds: (Number(fields[11]) + Number(fields[12])) / ticksPerSecond,
   };
 }

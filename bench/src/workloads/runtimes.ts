@@ -2,16 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { missingForContainerd, startContainerd } from '@kubelab/kubelet/test/containerd';
+import { missingContainerdPrerequisites, startContainerd } from '@kubelab/kubelet/test/containerd';
 import { writeOciLayout } from '@kubelab/kubelet/test/oci-layout';
-import { machine } from '../machine.js';
+import { describeMachine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
 import { measurePodStarts, type PodStarts, type StartedNode } from './pod-starts.js';
 
 const runtimes = ['process', 'crun', 'runc', 'built-in', 'containerd'] as const;
 type Runtime = (typeof runtimes)[number];
 
-const manyPods = 50;
+const batchPodCount = 50;
 const repository = 'docker.io/bench/echo';
 /** The tag is not `latest`, because then every pod would try to pull the image from the registry. */
 const image = `${repository}:1`;
@@ -30,14 +30,14 @@ export async function benchPodStarts({ root, only = '', json }: StartsOptions): 
   const nameOf = (runtime: Runtime) => `starts, ${runtime}`;
   const outcomes: Outcome[] = [];
   for (const runtime of runtimes)
-    if (nameOf(runtime).includes(only)) outcomes.push(await measure(root, runtime));
+    if (nameOf(runtime).includes(only)) outcomes.push(await measureRuntime(root, runtime));
   if (!json) return formatReport(outcomes);
   return outcomes.map(({ runtime, ...metrics }) =>
-    JSON.stringify({ name: nameOf(runtime), ...machine(root), ...metrics }),
+    JSON.stringify({ name: nameOf(runtime), ...describeMachine(root), ...metrics }),
   );
 }
 
-async function measure(root: string, runtime: Runtime): Promise<Outcome> {
+async function measureRuntime(root: string, runtime: Runtime): Promise<Outcome> {
   const cluster = new BenchCluster(root);
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
   const daemons: { stop(): Promise<void> }[] = [];
@@ -51,7 +51,7 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
       await cluster.processes.kubelab('image', 'load', writeEchoImage(root, folder));
       return { cluster, image };
     }
-    const missingRequirements = missingForContainerd();
+    const missingRequirements = missingContainerdPrerequisites();
     if (missingRequirements.length > 0) throw new Error(`it needs ${missingRequirements.join(', ')}`);
     const containerd = await startContainerd(folder, containerdPodCidr);
     daemons.push(containerd);
@@ -66,7 +66,7 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
       return error instanceof Error ? error.message.trim() : String(error);
     });
     if (typeof node === 'string') return { runtime, notMeasured: node };
-    return { runtime, ...(await measurePodStarts(node, manyPods)) };
+    return { runtime, ...(await measurePodStarts(node, batchPodCount)) };
   } finally {
     await cluster.remove().finally(() => Promise.all(daemons.map((daemon) => daemon.stop())));
     rmSync(folder, { recursive: true, force: true });
@@ -78,26 +78,26 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
  * layout directory.
  */
 function writeEchoImage(root: string, folder: string): string {
-  const layout = join(folder, 'echo');
+  const layoutDirectory = join(folder, 'echo');
   const files = { 'server.mjs': readFileSync(join(root, 'images/kubelab/echo/server.mjs'), 'utf8') };
-  writeOciLayout(layout, {
+  writeOciLayout(layoutDirectory, {
     tag: image,
     config: { Env: ['PATH=/bin'], Entrypoint: [process.execPath, '/server.mjs'] },
     layers: [{ programs: [process.execPath, '/bin/true'], files }],
   });
-  return layout;
+  return layoutDirectory;
 }
 
-function importImage(socket: string, layout: string): void {
-  execFileSync('tar', ['-cf', `${layout}.tar`, '-C', layout, '.']);
+function importImage(socket: string, layoutDirectory: string): void {
+  execFileSync('tar', ['-cf', `${layoutDirectory}.tar`, '-C', layoutDirectory, '.']);
   const ctrFlags = ['--address', socket, '--namespace', 'k8s.io'];
-  execFileSync('ctr', [...ctrFlags, 'images', 'import', '--base-name', repository, `${layout}.tar`]);
+  execFileSync('ctr', [...ctrFlags, 'images', 'import', '--base-name', repository, `${layoutDirectory}.tar`]);
 }
 
 const cellFormatters: Readonly<Record<string, (starts: PodStarts) => string>> = {
   'one pod, to Ready': ({ oneStartedMs }) => `${oneStartedMs.toFixed(0)} ms`,
   'the same with a probe': ({ oneReadyMs }) => `${oneReadyMs.toFixed(0)} ms`,
-  [`${manyPods} pods at once`]: ({ manyReadyMs }) => `${(manyReadyMs / 1000).toFixed(1)} s`,
+  [`${batchPodCount} pods at once`]: ({ manyReadyMs }) => `${(manyReadyMs / 1000).toFixed(1)} s`,
   'CPU time per pod': ({ cpuSecondsPerPod }) => `${cpuSecondsPerPod.toFixed(2)} s`,
   'memory per pod': ({ bytesPerPod }) => `${(bytesPerPod / 2 ** 20).toFixed(1)} MiB`,
   exec: ({ execMs }) => (execMs === undefined ? 'not run' : `${execMs.toFixed(0)} ms`),
@@ -108,18 +108,18 @@ const cellFormatters: Readonly<Record<string, (starts: PodStarts) => string>> = 
  * measured.
  */
 function formatReport(outcomes: readonly Outcome[]): string[] {
-  const measured = outcomes.flatMap((outcome) => ('notMeasured' in outcome ? [] : [outcome]));
+  const measuredRuntimes = outcomes.flatMap((outcome) => ('notMeasured' in outcome ? [] : [outcome]));
   const formatRow = (title: string, cells: readonly string[]) =>
     title.padEnd(22) + cells.map((cell) => cell.padStart(12)).join('');
   const table = [
     formatRow(
       'starts',
-      measured.map(({ runtime }) => runtime),
+      measuredRuntimes.map(({ runtime }) => runtime),
     ),
-    ...Object.entries(cellFormatters).map(([title, cell]) => formatRow(title, measured.map(cell))),
+    ...Object.entries(cellFormatters).map(([title, cell]) => formatRow(title, measuredRuntimes.map(cell))),
   ];
   const reasons = outcomes.flatMap((outcome) =>
     'notMeasured' in outcome ? [`${outcome.runtime} is not measured: ${outcome.notMeasured}`] : [],
   );
-  return [...(measured.length > 0 ? table : []), ...reasons];
+  return [...(measuredRuntimes.length > 0 ? table : []), ...reasons];
 }

@@ -11,7 +11,7 @@ import { UsageError } from '@kubelab/terminal';
 import { DiskError } from '@kubelab/world';
 import type { CommandHost } from '../host/command-host.js';
 import type { CommandLock, LockAttempt } from './lock-contract.js';
-import { lockAtSupervisor } from './supervisor-lock.js';
+import { acquireSupervisorLock } from './supervisor-lock.js';
 
 /** Long enough for commands that a script starts concurrently to run one after another. */
 const defaultWaitMs = 60_000;
@@ -50,7 +50,7 @@ export async function withCommandLock<T>(
 async function tryLock(host: Host, target: LockRequest['target'], holder: string): Promise<LockAttempt> {
   if (typeof target === 'string') return lockFolder(host, target, holder);
   if (target.cluster.containers !== true) return lockFolder(host, target.cluster.dataDirectory, holder);
-  return lockAtSupervisor(host.wireContext('kubelab'), target, holder);
+  return acquireSupervisorLock(host.wireContext('kubelab'), target, holder);
 }
 
 /** Prints no warning if the file system does not support locks, because `kubelab up` already did. */

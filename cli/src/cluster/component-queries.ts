@@ -37,7 +37,7 @@ export class ComponentQueries {
     this.supervisor = { name: 'supervisor', listen: supervisorAddress(knownCluster.cluster) };
   }
 
-  one<T>(
+  query<T>(
     component: Component,
     work: QueryWork<T>,
     options?: QueryOptions,

@@ -18,8 +18,8 @@ export function defaultDataDirectory(installation: {
   const modulesIndex = root.indexOf('/node_modules/');
   if (modulesIndex === -1) return join(root, '.kubelab');
   const project = root.slice(0, modulesIndex);
-  const isCache = dirname(project).endsWith('/_npx');
-  return join(exists(join(project, 'package.json')) && !isCache ? project : home, '.kubelab');
+  const isNpxCache = dirname(project).endsWith('/_npx');
+  return join(exists(join(project, 'package.json')) && !isNpxCache ? project : home, '.kubelab');
 }
 
 /** The data directory when the kubelab CLI runs inside a Docker Compose container. */
@@ -101,9 +101,9 @@ export function hoistClusterOptions(args: readonly string[]): string[] {
     const isKubectl = argument === 'kubectl' && otherArgs.length === 0;
     if (argument === '--' || isKubectl) return [...clusterArgs, ...otherArgs, ...args.slice(index)];
     const name = argument === '--name' ? args[index + 1] : /^--name=(.*)/.exec(argument)?.[1];
-    const namesImage =
+    const isImageName =
       otherArgs[0] === 'image' && otherArgs[1] === 'load' && name !== undefined && !isClusterName(name);
-    if (namesImage || !/^--(data|name)(=|$)/.test(argument)) otherArgs.push(argument);
+    if (isImageName || !/^--(data|name)(=|$)/.test(argument)) otherArgs.push(argument);
     else if (argument.includes('=') || index + 1 >= args.length) clusterArgs.push(argument);
     else {
       index += 1;

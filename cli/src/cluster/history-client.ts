@@ -5,7 +5,7 @@ import { describeMissing, type MissingComponent, noBytes, type QueryOptions } fr
 import type { CommandHost } from '../host/command-host.js';
 import { withWaitNotice } from '../host/wait-notice.js';
 import { withQueries } from './component-queries.js';
-import { clusterOf, isListening } from './running-cluster.js';
+import { clusterOf, isClusterListening } from './running-cluster.js';
 
 const responseDeadlineMs = 60_000;
 
@@ -41,7 +41,7 @@ export async function withHistory<T>(
   if (spec === undefined) throw new NoHistoryError(noHistoryMessage(knownCluster));
   return withQueries(host.wireContext('kubelab'), knownCluster, async (queries) => {
     const request = async (method: string, head: unknown, deadlineMs: number): Promise<Uint8Array> => {
-      const result = await queries.one(
+      const result = await queries.query(
         spec,
         (client, { signal }) => client.request(method, { head, payload: noBytes }, { signal, deadlineMs }),
         { ...options, connectedTimeoutMs: deadlineMs },
@@ -82,13 +82,13 @@ async function explainNoResponse(
   if (reason === 'busy' || reason === 'unresponsive') {
     // Includes the Docker hint here. Otherwise withDockerRemedy() would probe the container to add one, and
     // time out again.
-    const ifPaused = knownCluster.cluster.containers
+    const unpauseHint = knownCluster.cluster.containers
       ? `. If Docker paused it, run 'docker compose unpause ${name}'`
       : '';
-    return `${describeMissing([missingComponent])[0]}; try again, or check 'kubelab status'${ifPaused}`;
+    return `${describeMissing([missingComponent])[0]}; try again, or check 'kubelab status'${unpauseHint}`;
   }
   if (knownCluster.cluster.byHand) return noHistoryMessage(knownCluster);
-  if (!(await isListening(world, knownCluster)))
+  if (!(await isClusterListening(world, knownCluster)))
     return knownCluster.cluster.containers
       ? containersDownAdvice
       : "no cluster is running here; start one with 'npm start'";

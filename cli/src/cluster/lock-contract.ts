@@ -6,7 +6,7 @@ export interface CommandLock {
    * Aborts with a UsageError if another command takes over the lock. That can happen only when the supervisor
    * restarts.
    */
-  readonly lost?: AbortSignal;
+  readonly lostSignal?: AbortSignal;
   /** May be called more than once. */
   release(): Promise<void>;
 }

@@ -30,11 +30,11 @@ export async function resolveNamedObject(
   { text, namespace }: { readonly text: string; readonly namespace: string },
 ): Promise<NamedObject> {
   const { kindName, name } = parseObjectName(text);
-  const kind = await kindOf(context, cluster, kindName);
-  return objectOfKind(kind, { name, namespace });
+  const kind = await resolveKind(context, cluster, kindName);
+  return createNamedObject(kind, { name, namespace });
 }
 
-export function objectOfKind(
+export function createNamedObject(
   kind: KindInfo,
   { name, namespace }: { readonly name: string; readonly namespace: string },
 ): NamedObject {
@@ -43,7 +43,7 @@ export function objectOfKind(
   return { kind, name, namespace: location.namespace, key: keyOf(location) };
 }
 
-async function kindOf(context: WireContext, cluster: KnownCluster, kindName: string): Promise<KindInfo> {
+async function resolveKind(context: WireContext, cluster: KnownCluster, kindName: string): Promise<KindInfo> {
   const builtInKind = findResourceByName(kindName);
   if (builtInKind !== undefined) return builtInKind;
   return withApiClient(context, cluster, async (client) => {

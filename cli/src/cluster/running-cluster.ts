@@ -23,15 +23,15 @@ import { stateDirectory } from './data-directory.js';
 const supervisorHeadStartMs = 200;
 
 /** Reports whether the supervisor or any component listens. */
-export async function isListening(world: World, knownCluster: KnownCluster): Promise<boolean> {
+export async function isClusterListening(world: World, knownCluster: KnownCluster): Promise<boolean> {
   const { cluster, tls } = knownCluster;
-  const supervisor = isRunning(world, knownCluster);
+  const supervisor = isSupervisorRunning(world, knownCluster);
   if (await Promise.race([supervisor, world.timers.sleep(supervisorHeadStartMs)])) return true;
   const abortController = new AbortController();
   setMaxListeners(0, abortController.signal);
-  const listens = async ({ listen }: ComponentSpec) =>
+  const isComponentListening = async ({ listen }: ComponentSpec) =>
     (await probeForFailure(world, listen, tls, { signal: abortController.signal })) === undefined;
-  const checks = [supervisor, ...components(cluster).map(listens)];
+  const checks = [supervisor, ...components(cluster).map(isComponentListening)];
   const whenAllAreDone = Promise.all(checks).then((results) => results.includes(true));
   // Resolves with true as soon as any check succeeds, and with false after all have failed.
   return Promise.race(checks.map(async (check) => (await check) || whenAllAreDone)).finally(() =>
@@ -41,12 +41,12 @@ export async function isListening(world: World, knownCluster: KnownCluster): Pro
 
 /** Throws UsageError if neither the supervisor nor any component listens. */
 export async function requireRunning(world: World, knownCluster: KnownCluster): Promise<void> {
-  if (await isListening(world, knownCluster)) return;
+  if (await isClusterListening(world, knownCluster)) return;
   const { cluster } = knownCluster;
   throw cluster.containers === true ? new UsageError(containersDownAdvice) : new NoSupervisor(cluster);
 }
 
-export function isRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
+export function isSupervisorRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
   return isSupervisorListening(world, cluster, tls);
 }
 
@@ -56,7 +56,7 @@ export async function runningInCompose(
   dataDirectory: string,
 ): Promise<KnownCluster | undefined> {
   const knownCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
-  return knownCluster !== undefined && (await isRunning(world, knownCluster)) ? knownCluster : undefined;
+  return knownCluster !== undefined && (await isSupervisorRunning(world, knownCluster)) ? knownCluster : undefined;
 }
 
 /**
@@ -68,9 +68,9 @@ export async function selectCluster(world: World, dataDirectory: string): Promis
   const processes = await loadKnownCluster(world, dataDirectory);
   const composeCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
   if (processes === undefined || composeCluster === undefined) return processes ?? composeCluster;
-  if (await isRunning(world, processes)) return processes;
-  const isLater = (composeCluster.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);
-  return isLater || (await isRunning(world, composeCluster)) ? composeCluster : processes;
+  if (await isSupervisorRunning(world, processes)) return processes;
+  const isComposeNewer = (composeCluster.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);
+  return isComposeNewer || (await isSupervisorRunning(world, composeCluster)) ? composeCluster : processes;
 }
 
 /** Like `selectCluster`, but throws an error that explains how to create a cluster if there is none. */

@@ -3,7 +3,7 @@ import { lockMethod } from '@kubelab/supervisor/service';
 import { UsageError } from '@kubelab/terminal';
 import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { LockAttempt } from './lock-contract.js';
-import { isRunning } from './running-cluster.js';
+import { isSupervisorRunning } from './running-cluster.js';
 
 const responseTimeoutMs = 10_000;
 const retryMs = 200;
@@ -16,16 +16,16 @@ const retryMs = 200;
  * cases this function reports success, and it keeps retrying a supervisor that is down. This is safe because
  * no topology change can begin without the supervisor.
  */
-export async function lockAtSupervisor(
+export async function acquireSupervisorLock(
   context: WireContext,
   knownCluster: KnownCluster,
   holder: string,
 ): Promise<LockAttempt> {
   const { world } = context;
   const { cluster, tls } = knownCluster;
-  const timeoutMs = (await isRunning(world, knownCluster)) ? responseTimeoutMs : 0;
+  const timeoutMs = (await isSupervisorRunning(world, knownCluster)) ? responseTimeoutMs : 0;
   const client = dialWire(context, { addresses: [supervisorAddress(cluster)], tls, to: 'supervisor' });
-  const lost = new AbortController();
+  const lockLoss = new AbortController();
   let isReleased = false;
   const release = () => {
     isReleased = true;
@@ -43,14 +43,14 @@ export async function lockAtSupervisor(
         if (!(error instanceof WireError)) throw error;
         if (error.code === 'unimplemented') return onGranted();
         if (error.code !== 'alreadyExists') continue;
-        lost.abort(new UsageError(`${error.message} took over while the supervisor was not responding`));
+        lockLoss.abort(new UsageError(`${error.message} took over while the supervisor was not responding`));
         respond({ heldBy: error.message });
         return release();
       }
     }
   };
   return new Promise((resolve, reject) => {
-    const onGranted = () => respond({ lost: lost.signal, release });
+    const onGranted = () => respond({ lostSignal: lockLoss.signal, release });
     const timeout = world.timers.setTimeout(onGranted, timeoutMs);
     const respond = (attempt: LockAttempt) => {
       timeout.cancel();

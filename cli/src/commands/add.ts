@@ -5,14 +5,14 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { repeated } from '../host/option-values.js';
 
-const kinds = [...new Set([...addableNames, ...scalableKinds.map(({ kind }) => kind)])];
+const addableKinds = [...new Set([...addableNames, ...scalableKinds.map(({ kind }) => kind)])];
 
 /** Registers `kubelab add`. */
 export const addAddCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('add')
     .description('add a node, an etcd member or another component to the running cluster')
-    .addArgument(new Argument('<kind>', 'the kind of component').choices(kinds))
+    .addArgument(new Argument('<kind>', 'the kind of component').choices(addableKinds))
     .argument('[args...]', 'arguments for --program, after --')
     .option('--cpu <amount>', "CPU capacity of the node, such as 2 or 500m (default: this machine's)")
     .option('--memory <amount>', "memory capacity of the node, such as 4Gi (default: this machine's)")

@@ -48,7 +48,7 @@ export const addByHandCommand: AddCommand = (program, host, getDataDirectory, wi
     .action(async (names: string[], { all }: { all: boolean }) => {
       // Requires either names or --all, but not both.
       if (all === names.length > 0) throw new UsageError('specify components, or use --all', 2);
-      await (await import('../actions/by-hand/static-pods.js')).makeStatic(
+      await (await import('../actions/by-hand/static-pods.js')).convertToStaticPods(
         host,
         getDataDirectory(),
         all ? 'all' : names,
@@ -80,7 +80,7 @@ function addProcessCommands(byHand: Command, host: CommandHost, getDataDirectory
     .option('--tail <lines>', 'number of lines', numberWithin({ min: 1, max: 100_000 }), 20)
     .addHelpText('after', byHandExamples('log etcd-raft-0 --tail 100'))
     .action(async (name: string, { tail }: { tail: number }) => {
-      await (await import('../actions/by-hand/log.js')).log(host, getDataDirectory(), name, tail);
+      await (await import('../actions/by-hand/log.js')).printLog(host, getDataDirectory(), name, tail);
     });
   for (const [action, signal] of [
     ['stop', 'SIGTERM'],

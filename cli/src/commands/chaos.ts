@@ -1,15 +1,15 @@
 import { type FaultOptions, faultTypes, toKebabCase } from '@kubelab/chaos';
 import type { Command } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { ignoredFlags, parseFaultArguments } from '../features/faults/chaos-arguments.js';
+import { findIgnoredFlags, parseFaultArguments } from '../features/faults/chaos-arguments.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withEngineOptions } from '../flags/engine-options.js';
 import { examples, outputOption } from '../flags/help.js';
 import { wholeNumber } from '../host/option-values.js';
 
-type Output = { readonly output: 'table' | 'json' };
-type InjectOptions = FaultOptions & EngineOptions & Output & { readonly reason?: string };
+type OutputOptions = { readonly output: 'table' | 'json' };
+type InjectOptions = FaultOptions & EngineOptions & OutputOptions & { readonly reason?: string };
 
 export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
@@ -18,7 +18,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
     command.command('list').description('list active and past faults, and how often each took effect'),
   )
     .addOption(outputOption('table'))
-    .action(async (options: EngineOptions & Output) => {
+    .action(async (options: EngineOptions & OutputOptions) => {
       const { chaosList } = host.actions ?? (await import('../actions/faults/chaos.js'));
       await chaosList(host, getDataDirectory(), options);
     });
@@ -47,21 +47,21 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
   )
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab chaos heal', 'kubelab chaos heal f3'))
-    .action(async (id: string | undefined, options: EngineOptions & Output) => {
+    .action(async (id: string | undefined, options: EngineOptions & OutputOptions) => {
       const { chaosHeal } = host.actions ?? (await import('../actions/faults/chaos.js'));
       await withExitCode(chaosHeal(host, getDataDirectory(), { ...options, id }));
     });
 };
 
 function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: () => string): void {
-  const kinds = faultTypes.map((type) => type.command.commandName ?? toKebabCase(type.kind));
+  const faultKindNames = faultTypes.map((type) => type.command.commandName ?? toKebabCase(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const faultSyntaxes = [...new Set(faultTypes.map((type) => type.command))];
   const exampleLines = faultSyntaxes.flatMap((syntax) => syntax.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
-  const inject = command
+  const injectCommand = command
     .command('inject')
     .description(
-      `inject a fault: ${kinds.slice(0, -1).join(', ')} or ${kinds.at(-1)} (docs/faults/README.md)`,
+      `inject a fault: ${faultKindNames.slice(0, -1).join(', ')} or ${faultKindNames.at(-1)} (docs/faults/README.md)`,
     )
     .argument(
       '<what...>',
@@ -69,11 +69,11 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
     )
     .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
   for (const [flags, help, valueType] of faultSyntaxes.flatMap(({ options = [] }) => options)) {
-    if (valueType === undefined) inject.option(flags, help);
-    else inject.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : wholeNumber);
+    if (valueType === undefined) injectCommand.option(flags, help);
+    else injectCommand.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : wholeNumber);
   }
-  inject.option('--reason <text>', 'note to store with the fault');
-  withEngineOptions(inject)
+  injectCommand.option('--reason <text>', 'note to store with the fault');
+  withEngineOptions(injectCommand)
     .addOption(outputOption('table'))
     .addHelpText('after', examples(...exampleLines))
     .action(async (faultArgs: string[], options: InjectOptions) => {
@@ -83,7 +83,7 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
       await chaosInject(host, getDataDirectory(), {
         ...options,
         fault,
-        ignoredFlags: ignoredFlags(faultArgs, faultOptions),
+        ignoredFlags: findIgnoredFlags(faultArgs, faultOptions),
       });
     });
 }

@@ -38,13 +38,13 @@ export const addComposeFileCommand: AddCommand = (program, host) => {
     .action(async (file: string | undefined, options: ComposeFileOptions) => {
       requireRange('--nodes', options.nodes, nodesMax);
       requireRange('--members', options.members, membersMax);
-      const nodePorts = rangeText(nodePortRange(options.nodePorts));
+      const nodePorts = rangeText(parseNodePortRange(options.nodePorts));
       const { writeComposeFile } = await import('../actions/compose/write-compose-file.js');
       await writeComposeFile(host, file, { ...options, nodePorts });
     });
 };
 
-function nodePortRange(text: string): PortRange {
+function parseNodePortRange(text: string): PortRange {
   const range = parsePortRange(text);
   if (range !== undefined && range.first >= allNodePorts.first && range.last <= allNodePorts.last)
     return range;

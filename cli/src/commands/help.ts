@@ -13,8 +13,8 @@ interface Section {
  * Returns the main commands for the short help. The Docker wrapper scripts (`./kubelab` and kubelab.cmd)
  * cannot start a cluster, so their list omits the commands that do.
  */
-function overview(isWrapper: boolean): Section[] {
-  const lifecycle: Row[] = [
+function overviewSections(isWrapper: boolean): Section[] {
+  const lifecycleRows: Row[] = [
     ['up', 'start the cluster'],
     ['down', 'stop the cluster and keep its state'],
   ];
@@ -25,7 +25,7 @@ function overview(isWrapper: boolean): Section[] {
     {
       title: isWrapper ? "Run a cluster (start it with 'docker compose up')" : 'Run a cluster',
       rows: [
-        ...(isWrapper ? [] : lifecycle),
+        ...(isWrapper ? [] : lifecycleRows),
         ['status', 'show the status of all components'],
         ['kubectl ARGS', 'run kubectl against the cluster'],
         ['dashboard', 'print a sign-in link for the dashboard'],
@@ -72,7 +72,7 @@ export function addHelpCommand(program: Command, host: CommandHost, allCommands:
       if (options.all) show(allCommands);
       commandPath.reduce(subcommand, program).outputHelp();
     });
-  show(overview(host.env.KUBELAB_SHARED_DIRECTORY !== undefined));
+  show(overviewSections(host.env.KUBELAB_SHARED_DIRECTORY !== undefined));
 }
 
 function subcommand(parent: Command, name: string): Command {
@@ -83,13 +83,13 @@ function subcommand(parent: Command, name: string): Command {
 function formatHelp(program: Command, help: Help, sections: readonly Section[]): string {
   const formatSection = ({ title, rows }: Section, width: number): string =>
     [`${title}:`, ...rows.map(([usage, text]) => help.formatItem(usage, width, text, help))].join('\n');
-  const options = help.visibleOptions(program).map((option): Row => [option.flags, option.description]);
+  const optionRows = help.visibleOptions(program).map((option): Row => [option.flags, option.description]);
   const usageWidth = Math.max(...sections.flatMap(({ rows }) => rows.map(([usage]) => usage.length)));
   return [
     `Usage: ${help.commandUsage(program)}`,
     help.boxWrap(program.description(), help.helpWidth ?? 80),
     ...sections.map((section) => formatSection(section, usageWidth)),
-    formatSection({ title: 'Options', rows: options }, help.longestOptionTermLength(program, help)),
+    formatSection({ title: 'Options', rows: optionRows }, help.longestOptionTermLength(program, help)),
     "'kubelab help --all' lists all commands, including labs and operator tests.\n" +
       "'kubelab help COMMAND' shows a command's flags and examples.\n",
   ].join('\n\n');

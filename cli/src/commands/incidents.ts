@@ -8,7 +8,7 @@ export const addIncidentsCommand: AddCommand<ActionHost> = (program, host, getDa
   program
     .command('incidents')
     .description("list incidents (failures that kubelab detected), or show one incident's timeline and cause")
-    .argument('[id]', "incident number, or 'last'", incidentId)
+    .argument('[id]', "incident number, or 'last'", parseIncidentId)
     .option('--all', 'also show timeline entries that repeat for many pods', false)
     .option(
       '-f, --follow',
@@ -32,7 +32,7 @@ export const addIncidentsCommand: AddCommand<ActionHost> = (program, host, getDa
     });
 };
 
-function incidentId(text: string): number | 'last' {
+function parseIncidentId(text: string): number | 'last' {
   if (text === 'last') return text;
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new InvalidArgumentError("expected an incident number or 'last'.");

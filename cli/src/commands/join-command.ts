@@ -6,7 +6,7 @@ import { examples, outputOption } from '../flags/help.js';
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
-function lifetime(text: string): number {
+function parseTtlMs(text: string): number {
   const [, count, unit] = /^([1-9]\d{0,3})([mh])$/.exec(text) ?? [];
   if (count === undefined)
     throw new InvalidArgumentError('expected a duration from 1m to 9999h, such as 30m or 24h.');
@@ -20,7 +20,7 @@ export const addJoinCommand: AddCommand = (program, host, getDataDirectory) => {
     .addOption(
       program
         .createOption('--ttl <time>', 'how long the token is valid')
-        .argParser(lifetime)
+        .argParser(parseTtlMs)
         .default(24 * hourMs, '24h'),
     )
     .addOption(outputOption('text'))
@@ -30,7 +30,7 @@ export const addJoinCommand: AddCommand = (program, host, getDataDirectory) => {
     )
     .addHelpText('after', examples('kubelab join-command', 'kubelab join-command --ttl 15m -o json'))
     .action(async (options: JoinOptions) => {
-      const { joinCommand } = await import('../actions/join/join-command.js');
-      await joinCommand(host, getDataDirectory(), options);
+      const { printJoinCommand } = await import('../actions/join/join-command.js');
+      await printJoinCommand(host, getDataDirectory(), options);
     });
 };

@@ -1,5 +1,5 @@
 import type { ServicesOptions } from '../actions/access/services.js';
-import { namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
+import { resolveObjectNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
@@ -20,7 +20,7 @@ export const addServicesCommand: AddCommand = (program, host, getDataDirectory, 
         const { printServiceUrls } = await import('../actions/access/services.js');
         const objectNames =
           name === undefined || options.allNamespaces ? [] : [`service/${name}`, `ingress/${name}`];
-        const namespace = await namespaceOfObject(host, getDataDirectory(), options.namespace, objectNames);
+        const namespace = await resolveObjectNamespace(host, getDataDirectory(), options.namespace, objectNames);
         await withExitCode(printServiceUrls(host, getDataDirectory(), { ...options, name, namespace }));
       },
     );

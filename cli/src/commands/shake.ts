@@ -83,9 +83,9 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
         "kubelab shake --budget 2m --junit shake.xml scenario.yaml -- ./operator --kubeconfig '{kubeconfig}'",
       ),
     )
-    .action(async (scenario: string, operator: string[], flags: ShakeFlags) => {
+    .action(async (scenario: string, operatorCommand: string[], flags: ShakeFlags) => {
       const { shake } = await import('../actions/shake/shake.js');
-      await withExitCode(shake(host, { scenario, operator, flags, repeatedFlags }));
+      await withExitCode(shake(host, { scenario, operatorCommand, flags, repeatedFlags }));
     });
 };
 

@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { InvalidArgumentError } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { resolveNamespace, namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
+import { resolveNamespace, resolveObjectNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 import { duration, wholeNumber } from '../host/option-values.js';
@@ -70,7 +70,7 @@ export const addTraceCommand: AddCommand<ActionHost> = (program, host, getDataDi
       async (object: string | undefined, flags: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
         // When following, the object may not exist yet, so it is not looked up to determine the namespace.
         const lookupObject = object ?? (flags.follow || flags.bodies ? undefined : flags.about);
-        const namespace = await namespaceOfObject(
+        const namespace = await resolveObjectNamespace(
           host,
           getDataDirectory(),
           flags.namespace,

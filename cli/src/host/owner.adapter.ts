@@ -18,7 +18,7 @@ export async function copyOwnership(referencePath: string, paths: readonly strin
  * Records the owner of a file, or of its directory if the file does not exist. The returned function restores
  * that owner after root in a container has written the file.
  */
-export function keepOwner(path: string): () => void {
+export function rememberOwner(path: string): () => void {
   const referencePath = [path, dirname(path)].find(existsSync);
   const owner = referencePath === undefined ? undefined : lstatSync(referencePath);
   return () => {

@@ -55,7 +55,7 @@ export async function withCleanUp<T>(cleanUp: Listener, work: () => Promise<T>):
 }
 
 /** Runs `work` with a signal that an interruption aborts. */
-export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+export async function withInterruptSignal<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interruption = new AbortController();
   const remove = onInterrupt(() => interruption.abort());
   try {
@@ -86,24 +86,24 @@ export function handleOutputFailure(exitCode: number): void {
 }
 
 function register(listeners: Set<Listener>, listener: Listener): () => void {
-  if (handlers.size + cleanUps.size === 0) listen('on');
+  if (handlers.size + cleanUps.size === 0) setProcessListeners('on');
   listeners.add(listener);
   return () => {
     listeners.delete(listener);
-    if (handlers.size + cleanUps.size === 0) listen('off');
+    if (handlers.size + cleanUps.size === 0) setProcessListeners('off');
   };
 }
 
-function listen(method: 'on' | 'off'): void {
+function setProcessListeners(method: 'on' | 'off'): void {
   for (const signal of terminationSignals) process[method](signal, handleSignal);
   process[method]('exit', runCleanUps);
 }
 
 function handleSignal(signal: NodeJS.Signals): void {
   if (handlers.size === 0) exitWithSignal(signal);
-  const isSecond = interruptedAtMs !== undefined && performance.now() - interruptedAtMs >= sameInterruptMs;
+  const isSecondInterrupt = interruptedAtMs !== undefined && performance.now() - interruptedAtMs >= sameInterruptMs;
   // When a terminal closes, both the shell and the kernel send SIGHUP.
-  if (isSecond && signal !== 'SIGHUP') process.exit(130);
+  if (isSecondInterrupt && signal !== 'SIGHUP') process.exit(130);
   interrupt(signal);
 }
 
@@ -119,7 +119,7 @@ function runCleanUps(): void {
 
 /** Exits by re-raising the signal, so that a shell also stops the script or loop around this command. */
 function exitWithSignal(signal: NodeJS.Signals): never {
-  listen('off');
+  setProcessListeners('off');
   for (const cleanUp of cleanUps) cleanUp(signal);
   if (process.platform !== 'win32') process.kill(process.pid, signal);
   // This line is reached as PID 1 in a container, where an unhandled signal is ignored, and on Windows.

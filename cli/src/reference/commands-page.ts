@@ -24,13 +24,13 @@ type FlagTables = Map<string, readonly string[][]>;
  */
 export function renderCommandsPage(program: Command): string {
   const help = program.createHelp();
-  const links = subcommands(help, program).map(
+  const commandLinks = subcommands(help, program).map(
     (command) => `[\`${command.name()}\`](#kubelab-${command.name()})`,
   );
   const tables: FlagTables = new Map();
   const blocks = [
     introduction,
-    links.join(',\n'),
+    commandLinks.join(',\n'),
     '## Global flags',
     ...table(['flag', 'meaning'], flagRows(help, program)),
     ...subcommands(help, program).flatMap((command) => section(help, command, [program.name()], tables)),
@@ -43,12 +43,12 @@ function section(help: Help, command: Command, parents: readonly string[], table
   const path = [...parents, command.name()];
   const argumentRows = help
     .visibleArguments(command)
-    .map((argument) => [`\`${argument.name()}\``, markdown(help.argumentDescription(argument))]);
+    .map((argument) => [`\`${argument.name()}\``, toMarkdown(help.argumentDescription(argument))]);
   const description = command.description();
   const notes = textAfterHelp(command);
   return [
     `${'#'.repeat(path.length)} ${path.join(' ')}`,
-    `${markdown(description.charAt(0).toUpperCase() + description.slice(1))}.`,
+    `${toMarkdown(description.charAt(0).toUpperCase() + description.slice(1))}.`,
     codeBlock([help.commandUsage(command), notes].join('\n\n').trimEnd()),
     ...table(['argument', 'meaning'], argumentRows),
     ...flagBlocks(path.join(' '), flagRows(help, command), tables),
@@ -77,7 +77,7 @@ function subcommands(help: Help, command: Command): Command[] {
 }
 
 function flagRows(help: Help, command: Command): string[][] {
-  const row = (option: Option) => [`\`${option.flags}\``, markdown(help.optionDescription(option))];
+  const row = (option: Option) => [`\`${option.flags}\``, toMarkdown(help.optionDescription(option))];
   return help
     .visibleOptions(command)
     .filter(({ long }) => long !== '--help')
@@ -110,7 +110,7 @@ function codeBlock(text: string): string {
 }
 
 /** Escapes a help text outside of its code spans, and links the pages of docs/ that it names. */
-function markdown(text: string): string {
+function toMarkdown(text: string): string {
   const prose = (part: string) =>
     part.replace(/[\\<*]/g, '\\$&').replace(/\bdocs\/([\w/-]+\.md)\b/g, '[$1](../$1)');
   return text

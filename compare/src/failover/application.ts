@@ -44,7 +44,7 @@ export class Application {
     };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
     const { objects } = patched(renderApplication(this.name), { 'pod/web': { affinity: { nodeAffinity } } });
-    await this.#api.must('POST', '/api/v1/namespaces', {
+    await this.#api.callOrThrow('POST', '/api/v1/namespaces', {
       body: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name } },
     });
     for (const object of objects) await this.#create(object);
@@ -57,7 +57,7 @@ export class Application {
    * has neither DNS nor the probe image.
    */
   async #startClient(): Promise<void> {
-    const { spec } = (await this.#api.must('GET', `/api/v1/namespaces/${this.name}/services/web`)) as Service;
+    const { spec } = (await this.#api.callOrThrow('GET', `/api/v1/namespaces/${this.name}/services/web`)) as Service;
     const settings = { url: `http://${spec?.clusterIP}/`, rate: 10, timeoutMs: 2_000, keepAlive: false };
     const name = 'client';
     const container = {
@@ -93,7 +93,7 @@ export class Application {
 
   #create<T extends KubeObject>(body: T): Promise<unknown> {
     const path = `${versionPath(body.apiVersion)}/namespaces/${this.name}/${body.kind.toLowerCase()}s`;
-    return this.#api.must('POST', path, { body });
+    return this.#api.callOrThrow('POST', path, { body });
   }
 
   async readClientLog(tailLines?: number): Promise<string> {
@@ -104,7 +104,7 @@ export class Application {
   }
 
   async listPods(): Promise<Pod[]> {
-    const list = await this.#api.must('GET', this.#podsPath, { query: { labelSelector: 'app=web' } });
+    const list = await this.#api.callOrThrow('GET', this.#podsPath, { query: { labelSelector: 'app=web' } });
     return (list as { items: Pod[] }).items;
   }
 
@@ -118,7 +118,7 @@ export class Application {
 
   /** Waits until all replicas are ready, and the `replaced` pods are gone. */
   async untilReady(replaced: readonly Pod[] = []): Promise<void> {
-    const { spec } = (await this.#api.must('GET', this.#deploymentPath)) as Deployment;
+    const { spec } = (await this.#api.callOrThrow('GET', this.#deploymentPath)) as Deployment;
     const isNew = (pod: Pod) => replaced.every(({ metadata }) => metadata.uid !== pod.metadata.uid);
     const isComplete = (pods: Pod[]) =>
       pods.length === spec?.replicas && pods.every(isReady) && pods.every(isNew);
@@ -129,12 +129,12 @@ export class Application {
     const pods = await this.listPods();
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
     const body = { spec: { template: { metadata: { annotations } } } };
-    await this.#api.must('PATCH', this.#deploymentPath, { body, type: patchTypes.merge });
+    await this.#api.callOrThrow('PATCH', this.#deploymentPath, { body, type: patchTypes.merge });
     await this.untilReady(pods);
   }
 
   async deletePod(pod: Pod): Promise<void> {
-    await this.#api.must('DELETE', `${this.#podsPath}/${pod.metadata.name}`);
+    await this.#api.callOrThrow('DELETE', `${this.#podsPath}/${pod.metadata.name}`);
     await this.untilReady([pod]);
   }
 
@@ -142,7 +142,7 @@ export class Application {
   async evict({ metadata: { name } }: Pod): Promise<boolean> {
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     return (
-      (await this.#api.must('POST', `${this.#podsPath}/${name}/eviction`, { body }, [429])) !== undefined
+      (await this.#api.callOrThrow('POST', `${this.#podsPath}/${name}/eviction`, { body }, [429])) !== undefined
     );
   }
 }

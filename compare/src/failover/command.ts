@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { kubernetesProgram, missingForRealCluster } from '@kubelab/e2e';
+import { findKubernetesBinary, missingClusterPrerequisites } from '@kubelab/e2e';
 import { faultNames, type Run, type Side, sideNames } from './contract.js';
 import { runFaults } from './driver.js';
 import { startKubelab } from './kubelab-side.js';
@@ -56,7 +56,7 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-function oneOf<T extends string>(knownNames: readonly T[], name: string): T {
+function requireOneOf<T extends string>(knownNames: readonly T[], name: string): T {
   const found = knownNames.find((candidate) => candidate === name);
   if (found === undefined) throw new Error(`'${name}' is not one of ${knownNames.join(', ')}`);
   return found;
@@ -64,7 +64,7 @@ function oneOf<T extends string>(knownNames: readonly T[], name: string): T {
 
 /** Selects all if no name is given, and preserves the order of `knownNames`. */
 function select<T extends string>(knownNames: readonly T[], requestedNames: readonly string[] = []): T[] {
-  const selected = requestedNames.map((name) => oneOf(knownNames, name));
+  const selected = requestedNames.map((name) => requireOneOf(knownNames, name));
   return knownNames.filter((name) => requestedNames.length === 0 || selected.includes(name));
 }
 
@@ -75,8 +75,8 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     print(helpText);
     return 0;
   }
-  const { side: requestedSides = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': mode } = values;
-  const sides = values.table ? [] : requestedSides.map((name) => oneOf(sideNames, name));
+  const { side: requestedSides = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': proxyMode } = values;
+  const sides = values.table ? [] : requestedSides.map((name) => requireOneOf(sideNames, name));
   const applicationNames =
     positionals.length > 0
       ? select([...defaultApplications, ...otherApplications], positionals)
@@ -88,9 +88,9 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   // Set in the child process that is spawned below. The child records one run in its empty network namespace.
   const { KUBELAB_COMPARE_SIDE } = process.env;
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
-    const name = oneOf(sideNames, KUBELAB_COMPARE_SIDE);
+    const name = requireOneOf(sideNames, KUBELAB_COMPARE_SIDE);
     const runFile = join(runsFolder, `${name}-${Date.now()}.json`);
-    const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(mode));
+    const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(proxyMode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
       for await (const run of runFaults(side, applicationNames, faults)) {
@@ -113,9 +113,9 @@ export async function compareFailover(args: string[], print: (...lines: string[]
 }
 
 async function findBinaryFolder(): Promise<string> {
-  const missing = missingForRealCluster();
+  const missing = missingClusterPrerequisites();
   if (missing.length > 0) throw new Error(`Kubernetes' nodes need: ${missing.join(', ')}`);
-  return dirname(await kubernetesProgram('kube-apiserver'));
+  return dirname(await findKubernetesBinary('kube-apiserver'));
 }
 
 function savedRuns(runsFolder: string): Run[] {

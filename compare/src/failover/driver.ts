@@ -24,7 +24,7 @@ export async function* runFaults(
     await Promise.all(applications.map((application) => application.install()));
     const rows: Row[] = [];
     for (const fault of faultNames) {
-      rows.push(...(await measure({ side, api, applications }, fault)));
+      rows.push(...(await measureFault({ side, api, applications }, fault)));
       const logs = applications.map(async (application) => [application.name, await application.readClientLog()]);
       yield { rows, logs: Object.fromEntries(await Promise.all(logs)) };
     }
@@ -33,7 +33,7 @@ export async function* runFaults(
   }
 }
 
-async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
+async function measureFault(testBed: TestBed, fault: FaultName): Promise<Row[]> {
   const { applications } = testBed;
   const rounds = await faultInjectors[fault](testBed);
   await Promise.all(applications.map((application) => application.untilReady()));

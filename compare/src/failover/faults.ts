@@ -57,13 +57,13 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
   },
   'api-outage': async ({ side, api, applications }) => {
     const round = await healAfter(await side.stopApi(), durationsMs.api);
-    await until('the API responds', () => api.must('GET', '/api/v1/nodes'), polling);
+    await until('the API responds', () => api.callOrThrow('GET', '/api/v1/nodes'), polling);
     return applications.map(() => [round]);
   },
 };
 
 export function patchNode(api: Connection, name: string, spec: object): Promise<unknown> {
-  return api.must('PATCH', `/api/v1/nodes/${name}`, { body: { spec }, type: patchTypes.merge });
+  return api.callOrThrow('PATCH', `/api/v1/nodes/${name}`, { body: { spec }, type: patchTypes.merge });
 }
 
 function staggered(
@@ -97,7 +97,7 @@ async function failNode(
   inject: () => Promise<ActiveFault>,
 ): Promise<Round[][]> {
   const timeIfNotReady = async () =>
-    !isReady((await api.must('GET', `/api/v1/nodes/${side.victimNode}`)) as Node) && Date.now();
+    !isReady((await api.callOrThrow('GET', `/api/v1/nodes/${side.victimNode}`)) as Node) && Date.now();
   // Throws if the fault would miss an application.
   await Promise.all(applications.map((application) => application.victims()));
   const [round, detectedMs] = await Promise.all([

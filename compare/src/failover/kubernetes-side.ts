@@ -17,8 +17,8 @@ export async function startKubernetes(programs: string): Promise<Side> {
   for (const node of nodes)
     await node.shell(`${ctr} images tag docker.io/library/node:22-alpine docker.io/kubelab/node:latest`);
   const signal = async ({ status }: Pod, signalName: string) => {
-    const id = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
-    return Number(await victim.shell(`date +%s%3N; ${ctr} tasks kill --signal ${signalName} ${id}`));
+    const containerId = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
+    return Number(await victim.shell(`date +%s%3N; ${ctr} tasks kill --signal ${signalName} ${containerId}`));
   };
   const isolate = async (): Promise<ActiveFault> => {
     const fromMs = Date.now();

@@ -2,7 +2,7 @@
  * Computes metrics and verdicts from saved failover runs, and checks whether kubelab's results lie within the
  * range that was measured on Kubernetes.
  */
-import { ClientLog, judgeOperations, metricsOf, recoveredAfterMs } from '@kubelab/cli/failover-rules';
+import { ClientLog, judgeOperations, computeClientMetrics, recoveredAfterMs } from '@kubelab/cli/failover-rules';
 import { faultKinds, type Row, type Run, type SideName, sideNames } from './contract.js';
 
 /**
@@ -26,14 +26,14 @@ function resultOf({ side, logs }: Run, row: Row): Result {
   log.append(Buffer.from(lines.filter((line) => Date.parse(line.split(' ', 1).join()) <= endMs).join('\n')));
   log.end();
   const kind = faultKinds[row.fault];
-  const isHeld = kind !== 'planned' && kind !== 'crash';
+  const lastsUntilHealed = kind !== 'planned' && kind !== 'crash';
   const faults = rounds.map((round) => ({
     ...round,
     kind,
     text: row.fault,
-    healedMs: isHeld ? round.toMs : undefined,
+    healedMs: lastsUntilHealed ? round.toMs : undefined,
   }));
-  const { failed, succeeded, recoveryMs } = metricsOf(log, faults, endMs);
+  const { failed, succeeded, recoveryMs } = computeClientMetrics(log, faults, endMs);
   if (failed + succeeded === 0)
     throw new Error(`${side}: ${row.application} has no requests during ${row.fault}`);
   const violations = judgeOperations({
@@ -53,10 +53,10 @@ function resultOf({ side, logs }: Run, row: Row): Result {
 function findDifferences(reference: readonly Result[], kubelabResults: readonly Result[]): string[] {
   const isInRange = (result: Result, metric: 'errors' | 'recovery') => {
     const values = reference.map((referenceResult) => referenceResult[metric]);
-    const [least, most] = [Math.min(...values), Math.max(...values)];
+    const [min, max] = [Math.min(...values), Math.max(...values)];
     return (
-      result[metric] >= Math.min(least * (1 - tolerance.fraction), least - tolerance[metric]) &&
-      result[metric] <= Math.max(most * (1 + tolerance.fraction), most + tolerance[metric])
+      result[metric] >= Math.min(min * (1 - tolerance.fraction), min - tolerance[metric]) &&
+      result[metric] <= Math.max(max * (1 + tolerance.fraction), max + tolerance[metric])
     );
   };
   const matchesReference = ({ verdict }: Result) => reference.some((referenceResult) => referenceResult.verdict === verdict);
@@ -106,7 +106,7 @@ export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: b
     };
   });
   const differencesPerRow = rows.flatMap(({ differences }) => (differences === undefined ? [] : [differences]));
-  const matches = ['verdict', 'errors', 'recovery'].map(
+  const matchCounts = ['verdict', 'errors', 'recovery'].map(
     (name) => `${name} ${differencesPerRow.filter((differences) => !differences.includes(name)).length}`,
   );
   const lines = [
@@ -115,7 +115,7 @@ export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: b
     ...rows.map(({ line }) => line),
     '',
     ...runs.map(({ side, rows }) => `A run of ${side}: load average ${range(rows, 'load')}`),
-    `Matches in ${differencesPerRow.length} compared rows: ${matches.join(', ')}`,
+    `Matches in ${differencesPerRow.length} compared rows: ${matchCounts.join(', ')}`,
   ];
   return { lines, differs: differencesPerRow.flat().length > 0 };
 }

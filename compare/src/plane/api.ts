@@ -52,15 +52,15 @@ export class Api {
   }
 
   /** Returns undefined for the `tolerated` codes, and throws for other failures. */
-  async must<T = KubeObject>(request: Request, tolerated: readonly number[] = []): Promise<T | undefined> {
+  async sendOrThrow<T = KubeObject>(request: Request, tolerated: readonly number[] = []): Promise<T | undefined> {
     const { method = 'GET', path } = request;
-    return (await this.connection.must(method, path, callOptionsOf(request), tolerated)) as T | undefined;
+    return (await this.connection.callOrThrow(method, path, callOptionsOf(request), tolerated)) as T | undefined;
   }
 
   /** Returns all resources, with the preferred version of each first. */
   async discover(): Promise<readonly ServedResource[]> {
     const headers = { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' };
-    const discoveryLists = await Promise.all(['/api', '/apis'].map((path) => this.must<Discovery>({ path, headers })));
+    const discoveryLists = await Promise.all(['/api', '/apis'].map((path) => this.sendOrThrow<Discovery>({ path, headers })));
     this.#resources = discoveryLists.flatMap((list) => list?.items ?? []).flatMap(resourcesOf);
     return this.#resources;
   }

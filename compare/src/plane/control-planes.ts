@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type FeatureName, joinConfig, newestVersion } from '@kubelab/api';
+import { type FeatureName, joinConfigMap, newestVersion } from '@kubelab/api';
 import { readAuditFlags } from '@kubelab/apiserver';
-import { kubernetesProgram, startRealControlPlane } from '@kubelab/e2e';
+import { findKubernetesBinary, startRealControlPlane } from '@kubelab/e2e';
 import { Connection } from '@kubelab/e2e/connection';
 import { createRealWorld } from '@kubelab/world';
 import { startAdaptedCluster } from 'kubelab/adapted-cluster';
@@ -93,7 +93,7 @@ async function startNodeIpam(kubeconfig: string, range: string): Promise<() => u
     '--allocate-node-cidrs',
     `--cluster-cidr=${range}`,
   ];
-  const child = spawn(await kubernetesProgram('kube-controller-manager'), flags, { stdio: 'ignore' });
+  const child = spawn(await findKubernetesBinary('kube-controller-manager'), flags, { stdio: 'ignore' });
   const kill = () => child.kill('SIGKILL');
   process.once('exit', kill);
   return kill;
@@ -123,16 +123,16 @@ export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
   const connection = await Connection.open(kubeconfig.path);
   const api = new Api(connection);
   // Delete kubelab's default StorageClass, because a plain Kubernetes control plane has none.
-  await api.must({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
+  await api.sendOrThrow({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
   const stop = () => cluster.stop().finally(() => rmSync(directory, { recursive: true }));
-  const configMapsPath = `/api/v1/namespaces/${joinConfig.namespace}/configmaps`;
+  const configMapsPath = `/api/v1/namespaces/${joinConfigMap.namespace}/configmaps`;
   const allocatePodCidrs = async (podRange: string) => {
-    await api.must({
+    await api.sendOrThrow({
       method: 'POST',
       path: configMapsPath,
-      body: { metadata: joinConfig, data: { podRange } },
+      body: { metadata: joinConfigMap, data: { podRange } },
     });
-    return () => api.must({ method: 'DELETE', path: `${configMapsPath}/${joinConfig.name}` });
+    return () => api.sendOrThrow({ method: 'DELETE', path: `${configMapsPath}/${joinConfigMap.name}` });
   };
   return { connection, kubeconfig: kubeconfig.path, auditLog, allocatePodCidrs, stop };
 }

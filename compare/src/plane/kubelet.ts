@@ -5,14 +5,14 @@ import { patchTypes } from '@kubelab/e2e/connection';
 import { type Kubelet, podStates } from '../contract.js';
 import type { Api } from './api.js';
 import type { Mirror } from './mirror.js';
-import { buildDefaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
+import { buildDefaultNode, buildNodeConditions, type PodReport, podStatus } from './statuses.js';
 
 /**
  * Like a real kubelet, the fake kubelet reacts more slowly than the controllers. The delay keeps the order of
  * writes the same in every run.
  */
 const reactionDelayMs = 300;
-const leaseEveryMs = 5_000;
+const leaseIntervalMs = 5_000;
 const headers = { 'user-agent': 'kubelet' };
 const patchRequest = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
 /** Status codes which mean that the object was deleted, or replaced by another object with the same name. */
@@ -43,8 +43,8 @@ export class ScriptedKubelet {
     this.#mirror = mirror;
     mirror.listen((object) => this.#schedulePodSync(object));
     // A failed Lease renewal is retried at the next interval.
-    const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepAlive(name)));
-    this.#timer = setInterval(renewAll, leaseEveryMs);
+    const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepNodeAlive(name)));
+    this.#timer = setInterval(renewAll, leaseIntervalMs);
   }
 
   forgetNodes(): void {
@@ -57,7 +57,7 @@ export class ScriptedKubelet {
   }
 
   /** Returns the kubelet controls for the scenario in this namespace. */
-  in(namespace: string): Kubelet {
+  forNamespace(namespace: string): Kubelet {
     return {
       addNode: (name, patch = {}) => this.#addNode(name, patch),
       setNode: async (name, state) => {
@@ -77,27 +77,27 @@ export class ScriptedKubelet {
 
   async #addNode(name: string, patch: object): Promise<void> {
     const body = mergePatch(buildDefaultNode(name), patch);
-    await this.#api.must({ method: 'POST', path: '/api/v1/nodes', headers, body });
+    await this.#api.sendOrThrow({ method: 'POST', path: '/api/v1/nodes', headers, body });
     await this.#activateNode(name);
     const isSchedulable = async () => {
-      const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` });
+      const node = await this.#api.sendOrThrow<Node>({ path: `/api/v1/nodes/${name}` });
       return !node?.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready');
     };
     await until(`${name} takes pods`, isSchedulable, { timeoutMs: 120_000 });
   }
 
   async #reportNode(name: string, isReady: boolean): Promise<void> {
-    const body = { status: { conditions: nodeConditions(isReady) } };
-    await this.#api.must({ ...patchRequest, path: `/api/v1/nodes/${name}/status`, body });
+    const body = { status: { conditions: buildNodeConditions(isReady) } };
+    await this.#api.sendOrThrow({ ...patchRequest, path: `/api/v1/nodes/${name}/status`, body });
   }
 
   /**
    * Renews the Lease. If the node was marked Unknown because the test machine stalled, reports the node as
    * ready again.
    */
-  async #keepAlive(name: string): Promise<void> {
+  async #keepNodeAlive(name: string): Promise<void> {
     await this.#renewLease(name);
-    const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, staleCodes);
+    const node = await this.#api.sendOrThrow<Node>({ path: `/api/v1/nodes/${name}` }, staleCodes);
     if (node?.status?.conditions?.some(({ reason }) => reason === 'NodeStatusUnknown'))
       await this.#reportNode(name, true);
   }
@@ -110,7 +110,7 @@ export class ScriptedKubelet {
 
   async #renewLease(name: string): Promise<void> {
     const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime: microTimestamp(Date.now()) };
-    await this.#api.must({
+    await this.#api.sendOrThrow({
       method: 'PATCH',
       path: `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}?fieldManager=kubelet`,
       headers: { 'content-type': patchTypes.apply },
@@ -143,7 +143,7 @@ export class ScriptedKubelet {
   #enqueueForPod(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
     const path = podPath(metadata);
     const queuedTask = (this.#tasks.get(path) ?? Promise.resolve())
-      .then(() => this.#api.must<Pod>({ path }, staleCodes))
+      .then(() => this.#api.sendOrThrow<Pod>({ path }, staleCodes))
       .then((pod) => pod && task(pod))
       .catch((error: Error) => void this.failures.set(metadata.namespace ?? '', error.message));
     this.#tasks.set(path, queuedTask);
@@ -166,7 +166,7 @@ export class ScriptedKubelet {
     if (finalizers.length > 0 && !isFinished(pod))
       await this.#reportPodStatus(pod, { state: 'failed', exitCode: 137 });
     const body = { gracePeriodSeconds: 0, preconditions: { uid } };
-    await this.#api.must({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, staleCodes);
+    await this.#api.sendOrThrow({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, staleCodes);
   }
 
   async #reportPodStatus(pod: Pod, report: PodReport): Promise<void> {
@@ -174,6 +174,6 @@ export class ScriptedKubelet {
     const address =
       pod.status?.podIP ?? `10.244.${(this.#addressCount >> 7) % 256}.${(this.#addressCount % 128) + 1}`;
     const body = { status: podStatus(pod, report, address) };
-    await this.#api.must({ ...patchRequest, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
+    await this.#api.sendOrThrow({ ...patchRequest, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
   }
 }

@@ -10,7 +10,7 @@ export class Mirror {
   readonly #api: Api;
   /** The objects of each watched resource, by uid. */
   readonly #watched = new Map<string, Map<string, KubeObject>>();
-  readonly #ordinals = new Map<string, number>();
+  readonly #ordinalByUid = new Map<string, number>();
   readonly #listeners = new Set<Listener>();
   #needsDiscovery = true;
 
@@ -20,12 +20,12 @@ export class Mirror {
 
   /** The number of objects seen so far, including deleted objects. */
   get seenCount(): number {
-    return this.#ordinals.size;
+    return this.#ordinalByUid.size;
   }
 
   /** Returns the object's position in the order in which objects were first seen. */
   ordinalOf({ metadata }: KubeObject): number {
-    return this.#ordinals.get(metadata.uid ?? '') ?? this.seenCount;
+    return this.#ordinalByUid.get(metadata.uid ?? '') ?? this.seenCount;
   }
 
   objects(): KubeObject[] {
@@ -62,7 +62,7 @@ export class Mirror {
     const path = pathOf(resource);
     // Listing a custom resource fails if its CRD was deleted, is still loading, or has a failing conversion
     // webhook. The next refresh retries.
-    const list = await this.#api.must<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
+    const list = await this.#api.sendOrThrow<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
     if (list === undefined) return forgetResource();
     const { apiVersion, kind } = resource;
     for (const item of list.items) this.#applyEvent(objects, 'ADDED', { ...item, apiVersion, kind });
@@ -79,7 +79,7 @@ export class Mirror {
 
   #applyEvent(objects: Map<string, KubeObject>, type: string, object: KubeObject): void {
     const { uid = '' } = object.metadata;
-    if (!this.#ordinals.has(uid)) this.#ordinals.set(uid, this.seenCount);
+    if (!this.#ordinalByUid.has(uid)) this.#ordinalByUid.set(uid, this.seenCount);
     if (type === 'DELETED') objects.delete(uid);
     else objects.set(uid, object);
     if (object.kind === 'CustomResourceDefinition') this.#needsDiscovery = true;

@@ -18,7 +18,7 @@ const phases = {
   failed: 'Failed',
 };
 
-export function nodeConditions(isReady: boolean): object[] {
+export function buildNodeConditions(isReady: boolean): object[] {
   const now = timestamp(Date.now());
   const rows = [
     ['MemoryPressure', 'False', 'KubeletHasSufficientMemory'],
@@ -49,7 +49,7 @@ export function buildDefaultNode(name: string): object {
     status: {
       capacity,
       allocatable: capacity,
-      conditions: nodeConditions(true),
+      conditions: buildNodeConditions(true),
       nodeInfo: { kubeletVersion: 'v1.34.3', operatingSystem: 'linux', architecture: 'amd64' },
     },
   };
@@ -64,7 +64,7 @@ export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
     const same = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
     return { type, status, lastTransitionTime: same?.lastTransitionTime ?? now };
   };
-  const initStatus = (container: Container) =>
+  const buildInitStatus = (container: Container) =>
     buildContainerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
   return {
     phase: phases[report.state],
@@ -77,7 +77,7 @@ export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
       buildCondition('Ready', isReady),
       buildCondition('ContainersReady', isReady),
     ],
-    initContainerStatuses: pod.spec?.initContainers?.map(initStatus),
+    initContainerStatuses: pod.spec?.initContainers?.map(buildInitStatus),
     containerStatuses: pod.spec?.containers.map((container) => buildContainerStatus(container, report, now)),
   };
 }

@@ -18,7 +18,7 @@ export function patchScript(pick: RandomChoice): string {
     pick('', '/list', '/list', '/map', '/list/-1') +
     pick('', `/${pickKey()}`, `/${pickKey()}`, `/${pickKey()}`);
   const pickValue = () => pick<unknown>(1, 2, 'a', {}, [], { a: 1 }, [{ a: null }], { a: { b: null } });
-  const operation = () => ({
+  const pickOperation = () => ({
     op: pick('add', 'add', 'remove', 'replace', 'move', 'copy', 'test', pick('add', 'Add')),
     path: pickPath(),
     from: pickPath(),
@@ -26,7 +26,7 @@ export function patchScript(pick: RandomChoice): string {
   });
   const patch = () =>
     pick(true, true, true, false)
-      ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), operation))}`
+      ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), pickOperation))}`
       : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, pickValue(), pickValue()) } } })}`;
   return `
     ${createCrd(version('v1', `d: {${freeFormSchema}}`))}
@@ -37,8 +37,8 @@ export function patchScript(pick: RandomChoice): string {
 
 export function selectorScript(pick: RandomChoice): string {
   const pickWord = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
-  const noise = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
-  const label = () =>
+  const pickStrayCharacter = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
+  const pickLabelTerm = () =>
     pick('a', 'a', 'b', '!a', 'a.io/c', pickWord()) +
     pick(
       '',
@@ -47,16 +47,16 @@ export function selectorScript(pick: RandomChoice): string {
     );
   const pickFieldTerm = () =>
     pick('metadata.name', 'metadata.name', 'type', 'a!b', '') +
-    noise() +
+    pickStrayCharacter() +
     pick('=', '==', '!=', '!=', '') +
     pickWord();
   const query = () => {
     const [parameterName, term] = pick<[string, () => string]>(
-      ['labelSelector', label],
-      ['labelSelector', label],
+      ['labelSelector', pickLabelTerm],
+      ['labelSelector', pickLabelTerm],
       ['fieldSelector', pickFieldTerm],
     );
-    return `GET v1/secrets?${parameterName}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + noise()).join(','))}`;
+    return `GET v1/secrets?${parameterName}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + pickStrayCharacter()).join(','))}`;
   };
   return `
     POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}

@@ -22,7 +22,7 @@ const template = (app: string, image: string, extraSpec: object = {}) => ({
   metadata: { labels: { app } },
   spec: { containers: [{ name: 'main', image, ports: [{ name: 'http', containerPort: 80 }] }], ...extraSpec },
 });
-const newImage = (pick: RandomChoice) => ({
+const pickImagePatch = (pick: RandomChoice) => ({
   template: { spec: { containers: [{ name: 'main', image: pick('app:1', 'app:2', 'app:3', 'unready') }] } },
 });
 const workload = (kind: string, name: string, spec: object) => ({
@@ -44,8 +44,8 @@ const workloads: readonly [Subject, ...Subject[]] = [
     makeSpecPatch: (pick) =>
       pick<object>(
         scaled(pick),
-        newImage(pick),
-        newImage(pick),
+        pickImagePatch(pick),
+        pickImagePatch(pick),
         { paused: pick(true, false) },
         { revisionHistoryLimit: pick(0, 1) },
       ),
@@ -61,7 +61,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
     makeSpecPatch: (pick) =>
       pick<object>(
         scaled(pick),
-        newImage(pick),
+        pickImagePatch(pick),
         { updateStrategy: { rollingUpdate: { partition: pick(0, 1, 2) } } },
         { ordinals: { start: pick(0, 1) } },
       ),
@@ -77,7 +77,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
         ),
       }),
     makeSpecPatch: (pick) =>
-      pick<object>(newImage(pick), { template: { spec: { nodeSelector: pick(null, { disk: 'fast' }) } } }),
+      pick<object>(pickImagePatch(pick), { template: { spec: { nodeSelector: pick(null, { disk: 'fast' }) } } }),
   },
   {
     target: 'jobs/app',
@@ -130,28 +130,28 @@ const companions: readonly [Subject, ...Subject[]] = [
 
 /** Returns operations on one workload, its pods, and one object that selects them. */
 export function randomOperations(pick: RandomChoice, length: number): Operation[] {
-  const [main, companion] = [pick(...workloads), pick(...companions)];
+  const [mainWorkload, companion] = [pick(...workloads), pick(...companions)];
   const specChangerFor = (subject: Subject) => () =>
     patch(subject.target, { spec: subject.makeSpecPatch(pick) }, 'strategic');
-  const label = () => {
+  const changeMetadata = () => {
     const metadata = { [pick('labels', 'annotations')]: { team: pick('a', 'b', null) } };
-    return patch(pick(main, companion).target, { metadata }, 'merge');
+    return patch(pick(mainWorkload, companion).target, { metadata }, 'merge');
   };
   const replace = () => {
-    const subject = pick(main, companion);
+    const subject = pick(mainWorkload, companion);
     return [remove(subject.target, pick('Background', 'Orphan')), createOperation(subject.makeObject(pick))];
   };
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
-  const operations = [createOperation(main.makeObject(pick)), createOperation(companion.makeObject(pick))];
+  const operations = [createOperation(mainWorkload.makeObject(pick)), createOperation(companion.makeObject(pick))];
   while (operations.length < length) {
     const makeNextOperation = pick<() => Operation | Operation[]>(
-      specChangerFor(main),
-      specChangerFor(main),
-      specChangerFor(main),
+      specChangerFor(mainWorkload),
+      specChangerFor(mainWorkload),
+      specChangerFor(mainWorkload),
       specChangerFor(companion),
       changePod,
       changePod,
-      label,
+      changeMetadata,
       replace,
     );
     operations.push(...[makeNextOperation()].flat());

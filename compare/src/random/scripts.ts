@@ -32,10 +32,10 @@ export interface ScriptMaker {
   readonly respond?: Parameters<typeof withWebhook>[1];
 }
 
-export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readonly string[]): Scenario {
-  const { setupSteps = [], cleanupSteps = [], respond = () => ({}) } = maker;
-  const numbered = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
-  return withWebhook(name, respond, joinSteps(['', setupSteps, numbered, cleanupSteps].flat()));
+export function scenarioOfScript(name: string, generator: ScriptMaker, steps: readonly string[]): Scenario {
+  const { setupSteps = [], cleanupSteps = [], respond = () => ({}) } = generator;
+  const numberedSteps = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
+  return withWebhook(name, respond, joinSteps(['', setupSteps, numberedSteps, cleanupSteps].flat()));
 }
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
@@ -62,7 +62,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specPointer(pick(0, 1))}/properties/${property()}}`,
     );
   const forBothObjects = (step: (name: string) => string) => joinSteps(['a', 'b'].map(step));
-  const migrate = joinSteps([
+  const migrationSteps = joinSteps([
     setStorageVersion('v2'),
     forBothObjects((name) => `MERGE $NS.io/v2/things/${name} {}`),
     `MERGE ${crdPath}/status quiet {status: {storedVersions: [v2]}}`,
@@ -83,7 +83,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
     ]),
     nextStep: () =>
       joinSteps([
-        pick(pickSchemaChange(), pickSchemaChange(), pickSchemaChange(), setStorageVersion(pick('v1', 'v2')), pick(pickWriteStep(), migrate)),
+        pick(pickSchemaChange(), pickSchemaChange(), pickSchemaChange(), setStorageVersion(pick('v1', 'v2')), pick(pickWriteStep(), migrationSteps)),
         pickWriteStep(),
         forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
       ]),
@@ -184,13 +184,13 @@ export function classScript(pick: RandomChoice): ScriptMaker {
  * 500m.
  */
 export function managerScript(pick: RandomChoice): ScriptMaker {
-  const maybe = (field: string) => pick('', `${field}, `);
+  const maybeInclude = (field: string) => pick('', `${field}, `);
   const makeContainer = (name: string) =>
-    `{${maybe(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybe(`args: [${pick('', 'a')}]`)}` +
-    maybe(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`) +
-    `${maybe('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
+    `{${maybeInclude(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybeInclude(`args: [${pick('', 'a')}]`)}` +
+    maybeInclude(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`) +
+    `${maybeInclude('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
   const nextStep = () => {
-    const spec = `${maybe(`hostPID: ${pick(true, false)}`)}${maybe(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
+    const spec = `${maybeInclude(`hostPID: ${pick(true, false)}`)}${maybeInclude(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
     const containers = pick(['a'], ['a'], ['b', 'a']).map(makeContainer);
     const body = `{${header('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
     const [verb, force] = pick(

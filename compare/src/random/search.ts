@@ -1,7 +1,7 @@
 // Implements `npm run compare -- --random`: searches for random step sequences on which kubelab and
 // Kubernetes differ, and shrinks them.
 
-import { omissions } from '@kubelab/checker';
+import { shrinkCandidates } from '@kubelab/checker';
 import type { Outcome } from '../comparison.js';
 import type { Scenario } from '../contract.js';
 import { scripted } from '../scenarios/api/script.js';
@@ -48,14 +48,14 @@ function workloadSequence(pick: RandomChoice): Sequence {
   };
 }
 
-function scriptSequence(maker: ScriptMaker): Sequence {
-  const stepTexts = Array.from({ length: sequenceLength }, maker.nextStep);
+function scriptSequence(generator: ScriptMaker): Sequence {
+  const stepTexts = Array.from({ length: sequenceLength }, generator.nextStep);
   return {
     stepTexts,
     scenario: (name, stepIndexes) =>
       scenarioOfScript(
         name,
-        maker,
+        generator,
         stepTexts.filter((_, index) => stepIndexes.includes(index)),
       ),
   };
@@ -101,15 +101,15 @@ export async function searchSeed(
   const runSteps = async (stepIndexes: readonly number[]) => {
     attemptCount += 1;
     const outcome = await run(scenario(`${subject.name}-${seed}-run-${attemptCount}`, stepIndexes));
-    return { outcome, kept: stepIndexes.slice(0, firstDifferingStep(outcome)) };
+    return { outcome, neededSteps: stepIndexes.slice(0, firstDifferingStep(outcome)) };
   };
   let shortestRun = await runSteps([...stepTexts.keys()]);
   // Try omitting earlier steps. The last step is never omitted, because it shows the difference.
-  for (const { rest } of omissions(() => shortestRun.kept.slice(0, -1))) {
-    const shorter = await runSteps([...rest, ...shortestRun.kept.slice(-1)]);
-    if (shorter.kept.length > 0) shortestRun = shorter;
+  for (const { rest } of shrinkCandidates(() => shortestRun.neededSteps.slice(0, -1))) {
+    const shorter = await runSteps([...rest, ...shortestRun.neededSteps.slice(-1)]);
+    if (shorter.neededSteps.length > 0) shortestRun = shorter;
   }
-  return { outcome: shortestRun.outcome, steps: stepTexts.filter((_, index) => shortestRun.kept.includes(index)) };
+  return { outcome: shortestRun.outcome, steps: stepTexts.filter((_, index) => shortestRun.neededSteps.includes(index)) };
 }
 
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {

@@ -2,7 +2,7 @@ import { canonicalKey, isObject, type KubeObject, parseDocuments } from '@kubela
 
 const dayMs = 86_400_000;
 /** The characters of generated names and of hashes. */
-const letter = '[bcdfghjklmnpqrstvwxz24-9]';
+const randomCharacter = '[bcdfghjklmnpqrstvwxz24-9]';
 const suffix = '*****';
 
 /** Texts that differ between two runs of Kubernetes, and their placeholders. */
@@ -21,7 +21,7 @@ const randomTexts: readonly (readonly [RegExp, string])[] = [
   [/(?<=[: ])3[012]\d{3}(?=\/(TCP|UDP|SCTP))/g, '<node port>'],
   [/https:\/\/127\.0\.0\.1:\d{5}/g, '<server>'],
   [/(resource ?version\\?"?[:=] *\\?"?)[1-9]\d*/gi, '$1<version>'],
-  [new RegExp(`(?<=[\\w>]-)(?!https)${letter}{5}(?![a-z\\d])`, 'g'), suffix],
+  [new RegExp(`(?<=[\\w>]-)(?!https)${randomCharacter}{5}(?![a-z\\d])`, 'g'), suffix],
 ];
 const timePattern =
   /\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)|\w{3}, \d\d \w{3} \d{4} [\d:]{8} (UTC|[+-]\d{4})|\d{4}-\d\d-\d\d [\d:.]+ [+-]\d{4}/g;
@@ -47,10 +47,10 @@ export class Mask {
    * Registers an object's generated name suffix or template hash. Call this in creation order, because the
    * hashes of each owner are numbered consecutively.
    */
-  learn({ kind, metadata }: KubeObject): void {
+  observe({ kind, metadata }: KubeObject): void {
     const { name = '', generateName, labels = {}, ownerReferences } = metadata;
     const lastWord = name.split(/[-.]/).at(-1) ?? '';
-    if (generateName !== undefined && new RegExp(`.${letter}{5}$`).test(lastWord))
+    if (generateName !== undefined && new RegExp(`.${randomCharacter}{5}$`).test(lastWord))
       this.#placeholders.set(lastWord, `${lastWord.slice(0, -5)}${suffix}`);
     if (kind !== 'ReplicaSet' && kind !== 'ControllerRevision') return;
     const hash =
@@ -89,15 +89,15 @@ export class Mask {
 
   maskText(text: string): string {
     if (text.length < 5) return text;
-    let masked = text
+    let maskedText = text
       .replace(timePattern, maskTime)
       .replace(/[a-z\d]{5,}/g, (word) => this.#placeholders.get(word) ?? word);
-    for (const [pattern, placeholder] of randomTexts) masked = masked.replace(pattern, placeholder);
-    return masked;
+    for (const [pattern, placeholder] of randomTexts) maskedText = maskedText.replace(pattern, placeholder);
+    return maskedText;
   }
 
   /** Returns kubectl's output as objects if it is YAML or JSON, and otherwise as lines. */
-  output(text: string): unknown {
+  maskOutput(text: string): unknown {
     if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
       return this.maskValue(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
     // Collapses the padding, because column widths depend on random names.
@@ -131,14 +131,14 @@ function withoutAges(text: string): string {
 
 const eventRowPattern = / {2}(Normal|Warning) {2}/;
 /** kubectl prints the resources of a LimitRange in the order of a Go map. */
-const limitRow = /^ ?(Container|Pod|PersistentVolumeClaim)( {2}\S+){6}$/;
+const limitRowPattern = /^ ?(Container|Pod|PersistentVolumeClaim)( {2}\S+){6}$/;
 
 /** Sorts neighbouring rows that kubectl has ordered by a random name, by time, or not at all. */
 function withRandomRowsSorted(lines: readonly string[]): string[] {
   const result: string[] = [];
   const unorderedRows: string[] = [];
   for (const line of lines) {
-    if (hasRandomName(line) || eventRowPattern.test(line) || limitRow.test(line)) unorderedRows.push(line);
+    if (hasRandomName(line) || eventRowPattern.test(line) || limitRowPattern.test(line)) unorderedRows.push(line);
     else result.push(...unorderedRows.splice(0).sort(), line);
   }
   return [...result, ...unorderedRows.sort()];

@@ -28,10 +28,10 @@ export function snapshotOf(
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);
     for (const path of isWarning ? [...ignoredPaths, ...repetitions] : ignoredPaths) remove(copy, path);
-    const masked = mask.maskValue(copy);
+    const maskedObject = mask.maskValue(copy);
     const title = mask.maskText(titleOf(object));
     const group = objectsByKey.get(title) ?? [];
-    if (!isWarning || !group.some((other) => deepEqual(other, masked))) objectsByKey.set(title, [...group, masked]);
+    if (!isWarning || !group.some((other) => deepEqual(other, maskedObject))) objectsByKey.set(title, [...group, maskedObject]);
   }
   const entries = [...objectsByKey].flatMap(([title, group]) =>
     sortedByContent(group).map((value, index): [string, unknown] => [

@@ -42,7 +42,7 @@ async function createPod(lab: Lab, name: string, ownerReferences: object[] = [],
   });
 }
 
-function ownerReference(
+function ownerReferenceTo(
   { apiVersion = 'v1', kind, metadata: { name, uid } }: ApiObject,
   overrides: object = {},
 ): object {
@@ -90,7 +90,7 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     for (const [index, { metadata }] of pods.entries()) {
       const previous = pods[(index + 2) % 3];
       if (previous !== undefined)
-        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReference(previous)] } });
+        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReferenceTo(previous)] } });
     }
     await lab.remove('pods', 'a');
     await lab.untilList('pods', appSelector, []);
@@ -99,7 +99,7 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     const deletedOwner = await createController(lab, 'goes', 1);
     const remainingOwner = await createController(lab, 'stays', 0);
     const blocking = { blockOwnerDeletion: true };
-    await createPod(lab, 'shared', [ownerReference(deletedOwner, blocking), ownerReference(remainingOwner)]);
+    await createPod(lab, 'shared', [ownerReferenceTo(deletedOwner, blocking), ownerReferenceTo(remainingOwner)]);
     await lab.remove('replicationcontrollers', 'goes', { propagationPolicy: 'Foreground' });
     await lab.untilGone('replicationcontrollers', 'goes');
     expect(await lab.read('pods', 'shared'), {
@@ -123,7 +123,7 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const namespaces: readonly Behaviour[] = [
+export const namespaceChecks: readonly Behaviour[] = [
   check('a namespace takes finalizers at /finalize', async (lab) => {
     const options = { sub: 'finalize' };
     const path = lab.path('namespaces', lab.id, options);
@@ -169,8 +169,8 @@ export const namespaces: readonly Behaviour[] = [
     async (lab) => {
       await lab.create('configmaps', { metadata: { name: 'waits', finalizers: ['example.com/lab'] } });
       await createPod(lab, 'held', [], ['example.com/lab']);
-      lab.later(() => lab.patch('configmaps', 'waits', { metadata: { finalizers: null } }));
-      lab.later(() => lab.patch('pods', 'held', { metadata: { finalizers: null } }));
+      lab.onTeardown(() => lab.patch('configmaps', 'waits', { metadata: { finalizers: null } }));
+      lab.onTeardown(() => lab.patch('pods', 'held', { metadata: { finalizers: null } }));
       await lab.remove('namespaces');
       await lab.until('pods', 'held', { metadata: { deletionTimestamp: /./ } });
       await lab.sleep(1_000);

@@ -135,8 +135,8 @@ export const discoveryChecks: readonly Behaviour[] = [
         remainingItemCount: remaining || absent,
       });
     }
-    const listed = pages.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
-    expect(listed, names, 'the order');
+    const listedNames = pages.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
+    expect(listedNames, names, 'the order');
     expect((await lab.list('podtemplates')).items.length, names.length, 'a list without a limit');
   }),
   check(

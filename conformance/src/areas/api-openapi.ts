@@ -29,19 +29,19 @@ async function untilPublished(
   }, '/openapi/v2');
 }
 
-function manifest(lab: Lab, fields: object, name = 'one'): object {
+function makeLabManifest(lab: Lab, fields: object, name = 'one'): object {
   return { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab', metadata: { name }, ...fields };
 }
 
 /** Checks that kubectl creates, applies and deletes an object with these fields. */
 async function expectAccepted(lab: Lab, fields: object): Promise<void> {
-  await kubectlOutput(lab, ['create', '-f', '-'], manifest(lab, fields));
-  await kubectlOutput(lab, ['delete', '-f', '-'], manifest(lab, fields));
-  await kubectlOutput(lab, ['apply', '-f', '-'], manifest(lab, fields));
+  await kubectlOutput(lab, ['create', '-f', '-'], makeLabManifest(lab, fields));
+  await kubectlOutput(lab, ['delete', '-f', '-'], makeLabManifest(lab, fields));
+  await kubectlOutput(lab, ['apply', '-f', '-'], makeLabManifest(lab, fields));
 }
 
 async function expectRefused(lab: Lab, fields: object, messagePattern: RegExp): Promise<void> {
-  const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], manifest(lab, fields));
+  const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], makeLabManifest(lab, fields));
   if (code === 0 || !messagePattern.test(stderr)) throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
 }
 
@@ -59,7 +59,7 @@ async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[
   );
 }
 
-export const openapi: readonly Behaviour[] = [
+export const openApiChecks: readonly Behaviour[] = [
   check('OpenAPI loses a version that is no longer served', async (lab) => {
     const crd = await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);

@@ -81,9 +81,9 @@ function webhook(lab: Lab, matchConditions: object[]): Manifest {
   };
 }
 
-const kinds = ['mutating', 'validating'] as const;
+const webhookKinds = ['mutating', 'validating'] as const;
 
-const matchConditionChecks = kinds.flatMap((kind) => [
+const matchConditionChecks = webhookKinds.flatMap((kind) => [
   check(`${kind} webhooks keep their matchConditions`, async (lab) => {
     const plural = `${kind}webhookconfigurations`;
     const initialConditions = [{ name: 'first', expression: "object.metadata.name != 'a'" }];

@@ -88,11 +88,11 @@ export const watches: readonly Behaviour[] = [
     await firstWatch.until(lastEvent);
     const versions = firstWatch.events.map(({ object }) => object.metadata.resourceVersion);
     for (const index of [0, 5, 10, 15]) {
-      const later = await lab.watch('configmaps', { labelSelector, resourceVersion: versions[index] });
-      await later.until(lastEvent);
-      const laterVersions = later.events.map(({ object }) => object.metadata.resourceVersion);
+      const laterWatch = await lab.watch('configmaps', { labelSelector, resourceVersion: versions[index] });
+      await laterWatch.until(lastEvent);
+      const laterVersions = laterWatch.events.map(({ object }) => object.metadata.resourceVersion);
       expect(laterVersions, versions.slice(index + 1), `the watch from event ${index}`);
-      later.close();
+      laterWatch.close();
     }
   }),
 ];

@@ -7,7 +7,7 @@ import {
   patchAdding,
   createConfigMap,
   type HookKind,
-  install,
+  installWebhooks,
   refuse,
   untilAdmittedWith,
   type Verdict,
@@ -26,9 +26,9 @@ const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(tit
 
 const responseByKind = { mutating: () => patchAdding('/data/hooked', 'yes'), validating: () => refuse() } as const;
 
-/** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
-async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
-  if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: isOn ? 'yes' : absent });
+/** Waits until the webhook starts or stops (`shouldApply`) mutating or denying new ConfigMaps. */
+async function untilWebhookApplies(lab: Lab, kind: HookKind, shouldApply: boolean): Promise<void> {
+  if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: shouldApply ? 'yes' : absent });
   let attemptCount = 0;
   await lab.wait(async () => {
     attemptCount += 1;
@@ -39,7 +39,7 @@ async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Pro
         throw error; // `wait` retries other errors with the next name.
       },
     );
-    return wasDenied === isOn ? undefined : `new ConfigMaps are ${wasDenied ? 'refused' : 'accepted'}`;
+    return wasDenied === shouldApply ? undefined : `new ConfigMaps are ${wasDenied ? 'refused' : 'accepted'}`;
   }, `${kind} webhooks`);
 }
 
@@ -50,7 +50,7 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
       const labels = { lab: lab.id };
       const configNames = Array.from({ length: 10 }, (_, index) => `${lab.id}-${index}`);
       await Promise.all(
-        configNames.map((name) => install(lab, kind, [{ respond: responseByKind[kind] }], { name, labels })),
+        configNames.map((name) => installWebhooks(lab, kind, [{ respond: responseByKind[kind] }], { name, labels })),
       );
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
@@ -59,7 +59,7 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
       await untilWebhookApplies(lab, kind, false);
     }),
     check(`${kind} webhooks follow PUT and PATCH of their operations`, async (lab) => {
-      await install(lab, kind, [{ respond: responseByKind[kind] }]);
+      await installWebhooks(lab, kind, [{ respond: responseByKind[kind] }]);
       await untilWebhookApplies(lab, kind, true);
       await lab.replace(plural, lab.id, (current) => {
         const changed = JSON.parse(JSON.stringify(current));
@@ -87,7 +87,7 @@ async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefine
   };
   const name = `${lab.id}-${timeoutSeconds}-${failurePolicy.toLowerCase()}`;
   const extraFields = { failurePolicy, ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }) };
-  await install(lab, 'validating', [{ respond: slow, extraFields }], { name });
+  await installWebhooks(lab, 'validating', [{ respond: slow, extraFields }], { name });
   const startedMs = performance.now();
   const isMade = await createConfigMap(lab, name).then(
     () => true,
@@ -111,7 +111,7 @@ const denialChecks: readonly Behaviour[] = [
       return (request.object ?? request.oldObject)?.refuse === request.operation ? refuse() : {};
     };
     const operations = ['CREATE', 'UPDATE', 'DELETE'];
-    await install(lab, 'validating', [{ respond, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
+    await installWebhooks(lab, 'validating', [{ respond, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
     const denialPattern = /the lab refuses this/;
@@ -134,7 +134,7 @@ const denialChecks: readonly Behaviour[] = [
     };
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
-    await install(lab, 'validating', [{ respond, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
+    await installWebhooks(lab, 'validating', [{ respond, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
     const denialPattern = /the lab refuses this/;
     await lab.expectRejected(isErrorCode, denialPattern, lab.create('pods', makePod('bad')));
     await lab.expectRejected(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
@@ -153,7 +153,7 @@ const denialChecks: readonly Behaviour[] = [
       await startPod(lab);
       await untilRunning(lab);
       const resources = ['/v1/pods/attach'];
-      await install(lab, 'validating', [{ respond: () => refuse(), resources, operations: ['CONNECT'] }]);
+      await installWebhooks(lab, 'validating', [{ respond: () => refuse(), resources, operations: ['CONNECT'] }]);
       const { code, stderr } = await kubectl(lab, ['attach', 'pod', '--pod-running-timeout=5s']);
       expect([code === 0, stderr], [false, /the lab refuses this/]);
     },
@@ -162,7 +162,7 @@ const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse definitions of custom resources', async (lab) => {
     const extraFields = { namespaceSelector: {}, objectSelector: { matchLabels: { lab: lab.id } } };
     const resources = ['apiextensions.k8s.io/v1/customresourcedefinitions'];
-    await install(lab, 'validating', [{ respond: () => refuse(), resources, extraFields }]);
+    await installWebhooks(lab, 'validating', [{ respond: () => refuse(), resources, extraFields }]);
     const request = lab.create('customresourcedefinitions', crdManifest(lab, [{ name: 'v1' }]));
     await lab.expectRejected(isErrorCode, /the lab refuses this/, request);
   }),
@@ -191,7 +191,7 @@ const denialChecks: readonly Behaviour[] = [
     const operations = ['CREATE', 'DELETE'];
     const name = `${lab.id}-guard`;
     const respond = () => refuse();
-    await install(lab, 'validating', [{ respond, resources, operations, extraFields }], { name });
+    await installWebhooks(lab, 'validating', [{ respond, resources, operations, extraFields }], { name });
     for (const plural of plurals) {
       await lab.create(plural, { metadata: { labels: { victim: lab.id } }, webhooks: [] });
       await lab.remove(plural);
@@ -199,7 +199,7 @@ const denialChecks: readonly Behaviour[] = [
     }
   }),
   check('a webhook with an unknown certificate fails closed', async (lab) => {
-    const { webhooks } = await install(lab, 'validating', [{ respond: () => ({}) }]);
+    const { webhooks } = await installWebhooks(lab, 'validating', [{ respond: () => ({}) }]);
     const [firstWebhook] = webhooks as { clientConfig: { url: string } }[];
     const name = `${lab.id}-closed`;
     const clientConfig = { url: firstWebhook?.clientConfig.url };
@@ -228,7 +228,7 @@ const mutationChecks: readonly Behaviour[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
     const respondSecond = ({ object: sent }: AdmissionRequest): Verdict =>
       propertiesOf(sent?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
-    await install(lab, 'mutating', [
+    await installWebhooks(lab, 'mutating', [
       { name: 'first', respond: () => patchAdding('/data/first', 'yes') },
       { name: 'second', respond: respondSecond },
     ]);
@@ -237,7 +237,7 @@ const mutationChecks: readonly Behaviour[] = [
   check('webhooks change custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
-    await install(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources }]);
+    await installWebhooks(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources }]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
@@ -245,7 +245,7 @@ const mutationChecks: readonly Behaviour[] = [
     await lab.create('labs', { metadata: { name: 'old' } });
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
-    await install(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources, operations }]);
+    await installWebhooks(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources, operations }]);
     const storage = (index: number, value: boolean) => ({
       op: 'replace',
       path: `/spec/versions/${index}/storage`,
@@ -260,7 +260,7 @@ const mutationChecks: readonly Behaviour[] = [
   check('fields that webhooks add are pruned by the schema', async (lab) => {
     await installCrd(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
-    await install(lab, 'mutating', [
+    await installWebhooks(lab, 'mutating', [
       { name: 'first', respond: () => patchAdding('/known', 'yes'), resources },
       { name: 'second', respond: () => patchAdding('/unknown', 'yes'), resources },
     ]);
@@ -268,13 +268,13 @@ const mutationChecks: readonly Behaviour[] = [
   }),
   check('matchConditions exempt a ConfigMap by its name', async (lab) => {
     const matchConditions = [{ name: 'skip', expression: "object.metadata.name != 'skip-me'" }];
-    await install(lab, 'mutating', [{ respond: responseByKind.mutating, extraFields: { matchConditions } }]);
+    await installWebhooks(lab, 'mutating', [{ respond: responseByKind.mutating, extraFields: { matchConditions } }]);
     expect(await createConfigMap(lab, 'one'), { data: { hooked: 'yes' } });
     expect(await createConfigMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),
   check('containers that webhooks add get their defaults', async (lab) => {
     const respond = () => patchAdding('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
-    await install(lab, 'mutating', [{ respond, resources: ['/v1/pods'] }]);
+    await installWebhooks(lab, 'mutating', [{ respond, resources: ['/v1/pods'] }]);
     const addedContainer = {
       name: 'added',
       terminationMessagePolicy: 'File',
@@ -306,7 +306,7 @@ function startConversionWebhook(lab: Lab): object {
     return { apiVersion: 'apiextensions.k8s.io/v1', kind: 'ConversionReview', response };
   });
   // Keep the webhook up until the CRD is gone, because deleting its objects may convert them.
-  lab.later(() => lab.untilGone('customresourcedefinitions', `labs.${groupOf(lab)}`));
+  lab.onTeardown(() => lab.untilGone('customresourcedefinitions', `labs.${groupOf(lab)}`));
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 

@@ -59,13 +59,13 @@ async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, relea
   const spec = { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
   await lab.create('pods', { metadata: { name: 'orphan', labels: { app: 'web' } }, spec });
   const { metadata } = await lab.create(plural, manifest);
-  const owned = { metadata: { ownerReferences: [{ uid: metadata.uid, controller: true }] } };
-  await lab.until('pods', 'orphan', owned);
+  const ownedPod = { metadata: { ownerReferences: [{ uid: metadata.uid, controller: true }] } };
+  await lab.until('pods', 'orphan', ownedPod);
   await lab.untilList('pods', 'app=web', hasLength(1));
   if (!releases) return;
   await lab.patch('pods', 'orphan', { metadata: { labels: { app: 'other' } } });
   await lab.until('pods', 'orphan', { metadata: { ownerReferences: absent } });
-  await lab.untilList('pods', 'app=web', [owned]);
+  await lab.untilList('pods', 'app=web', [ownedPod]);
 }
 
 export const replicas: readonly Behaviour[] = [
@@ -301,14 +301,14 @@ export const daemonSetChecks: readonly Behaviour[] = [
     async (lab) => {
       const [node] = (await lab.list('nodes', { labelSelector: 'kubernetes.io/os=linux' })).items;
       const { name = '' } = node?.metadata ?? {};
-      const label = (value: string | null) =>
+      const setNodeLabel = (value: string | null) =>
         lab.patch('nodes', name, { metadata: { labels: { [lab.id]: value } } });
-      lab.later(() => label(null));
+      lab.onTeardown(() => setNodeLabel(null));
       await createDaemonSet(lab, { nodeSelector: { [lab.id]: 'blue' } });
       await lab.until('daemonsets', 'web', { status: { observedGeneration: 1, desiredNumberScheduled: 0 } });
-      await label('blue');
+      await setNodeLabel('blue');
       await lab.untilList('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);
-      await label('green');
+      await setNodeLabel('green');
       await lab.untilList('pods', 'app=web', []);
       await setTemplate(lab, 'daemonsets', { nodeSelector: { [lab.id]: 'green' } });
       await lab.untilList('pods', 'app=web', [{ spec: { nodeName: name }, status: { phase: 'Running' } }]);

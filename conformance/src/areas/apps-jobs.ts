@@ -12,7 +12,7 @@ import { checkStatus, testStatus } from '../verbs.js';
 const baseCheck = checkFactoryFor('apps');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
 
-function job(script: string, spec: object = {}, podSpec: object = {}): Manifest {
+function makeJob(script: string, spec: object = {}, podSpec: object = {}): Manifest {
   const containers = [{ name: 'main', image: busybox, command: ['sh', '-c', script] }];
   return {
     metadata: { name: 'job' },
@@ -29,7 +29,7 @@ function createIndexedJob(
 ): Promise<ApiObject> {
   return lab.create(
     'jobs',
-    job(script, { completionMode: 'Indexed', completions, parallelism: completions, ...spec }),
+    makeJob(script, { completionMode: 'Indexed', completions, parallelism: completions, ...spec }),
   );
 }
 
@@ -58,9 +58,9 @@ async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndex
   );
 }
 
-export const jobs: readonly Behaviour[] = [
+export const jobChecks: readonly Behaviour[] = [
   check('a Job adopts and releases pods', async (lab) => {
-    const { metadata } = await lab.create('jobs', job('sleep 3600', { parallelism: 1 }));
+    const { metadata } = await lab.create('jobs', makeJob('sleep 3600', { parallelism: 1 }));
     const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
     const { name = '' } = pod?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { ownerReferences: null } });
@@ -89,11 +89,11 @@ export const jobs: readonly Behaviour[] = [
     await untilJobStatus(lab, { active: 1, failed: absent, conditions: absent });
   }),
   check('a Job fails at once on a chosen exit code', async (lab) => {
-    await lab.create('jobs', job('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }));
+    await lab.create('jobs', makeJob('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }));
     await untilJobStatus(lab, { ...finishedStatus('Failed', 'PodFailurePolicy'), failed: 1 });
   }),
   baseCheck('Jobs take conditions and annotations at /status', async (lab) => {
-    await lab.create('jobs', job('true', { suspend: true }));
+    await lab.create('jobs', makeJob('true', { suspend: true }));
     await checkStatus(lab, 'jobs', 'job', testStatus);
   }),
   check('pods of an Indexed Job know their index', async (lab) => {
@@ -108,7 +108,7 @@ export const jobs: readonly Behaviour[] = [
     }
   }),
   check('a deleted Job takes its pods along', async (lab) => {
-    await lab.create('jobs', job('sleep 3600', { parallelism: 2, completions: 2 }));
+    await lab.create('jobs', makeJob('sleep 3600', { parallelism: 2, completions: 2 }));
     await untilJobStatus(lab, { active: 2 });
     await lab.remove('jobs', 'job', { propagationPolicy: 'Foreground' });
     await lab.untilGone('jobs', 'job');
@@ -126,7 +126,7 @@ export const jobs: readonly Behaviour[] = [
   }),
   check('a suspended Job starts when it is resumed', async (lab) => {
     await lab.create('jobs', {
-      ...job('sleep 3600', { suspend: true }),
+      ...makeJob('sleep 3600', { suspend: true }),
       metadata: { name: 'job', labels: { lab: lab.id } },
     });
     const change = { metadata: { labels: { step: 'patched' } } };
@@ -162,7 +162,7 @@ export const jobs: readonly Behaviour[] = [
     const containers = [
       { name: 'main', image: busybox, command, volumeMounts: [{ name: 'lab', mountPath: '/lab' }] },
     ];
-    await lab.create('jobs', job('', {}, { ...volumes, containers }));
+    await lab.create('jobs', makeJob('', {}, { ...volumes, containers }));
     await untilJobStatus(lab, { ...finishedStatus('Complete'), succeeded: 1 });
     const [pod] = (await lab.list('pods')).items;
     expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 1);
@@ -193,7 +193,7 @@ const minuteMs = 60_000;
  * next full minute.
  */
 async function createCronJob(lab: Lab, concurrencyPolicy: string, extraSpec: object = {}): Promise<void> {
-  const { spec } = job('sleep 3600');
+  const { spec } = makeJob('sleep 3600');
   await lab.create('cronjobs', {
     metadata: { name: 'cron' },
     spec: { schedule: '* * * * *', concurrencyPolicy, jobTemplate: { spec }, ...extraSpec },

@@ -38,13 +38,13 @@ function createStatefulSet(lab: Lab, spec: object = {}, podSpec: object = {}): P
   });
 }
 
-function untilReady(replicas: number, extraFields: object = {}, limitMs = 45_000) {
+function untilReady(replicas: number, extraFields: object = {}, timeoutMs = 45_000) {
   return (lab: Lab) =>
     lab.until(
       'statefulsets',
       'web',
       { status: { replicas, readyReplicas: replicas || absent, ...extraFields } },
-      limitMs,
+      timeoutMs,
     );
 }
 
@@ -225,8 +225,8 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
         metadata: { name: 'web' },
         spec: { ...propertiesOf(manifest.spec), ...selector },
       });
-      const isReady = { status: { conditions: including({ type: 'Ready', status: 'True' }) } };
-      for (const { metadata } of await lab.untilList('pods', 'app=web', [isReady, isReady])) {
+      const readyPod = { status: { conditions: including({ type: 'Ready', status: 'True' }) } };
+      for (const { metadata } of await lab.untilList('pods', 'app=web', [readyPod, readyPod])) {
         const { text } = await lab.call(
           'GET',
           `${lab.path('pods', `${metadata.name}:8080`, { sub: 'proxy' })}/`,

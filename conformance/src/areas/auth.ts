@@ -6,7 +6,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including } from '../match.js';
-import { createUnscheduledPod, exec, output, startPod, untilRunning } from '../pods.js';
+import { createUnscheduledPod, exec, runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { testCondition } from '../verbs.js';
 
@@ -149,7 +149,7 @@ export const authChecks: readonly Behaviour[] = [
       const source = { serviceAccountToken: { audience: 'lab', path: 'token', expirationSeconds: 3_600 } };
       const volumes = [{ name: 'token', projected: { sources: [source] } }];
       const volumeMounts = [{ name: 'token', mountPath: '/lab' }];
-      const token = await output(lab, ['cat', '/lab/token'], {
+      const token = await runInPod(lab, ['cat', '/lab/token'], {
         container: { volumeMounts },
         spec: { volumes },
       });
@@ -174,12 +174,12 @@ export const authChecks: readonly Behaviour[] = [
       const resourceAttributes = { verb: 'list', resource, namespace: lab.id };
       const body = { metadata: { namespace: lab.id }, spec: { user, groups, resourceAttributes } };
       const expectedReview = { status: { allowed: isAllowed || absent } };
-      const isSame = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
+      const isExpected = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
       await lab.wait(async () => {
         const clusterReview = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
-        const local = await lab.request('POST', path, { body });
-        return isSame(clusterReview) && isSame(local) ? undefined : `${resource}: not ${formatValue(expectedReview)}`;
+        const localReview = await lab.request('POST', path, { body });
+        return isExpected(clusterReview) && isExpected(localReview) ? undefined : `${resource}: not ${formatValue(expectedReview)}`;
       }, 'the reviews');
       const headers = { 'Impersonate-User': user };
       const { code } = await lab.call('GET', lab.path(resource), { headers });

@@ -10,7 +10,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, nslookupAddress } from '../match.js';
-import { createUnscheduledPod, output, startPod, untilRunning } from '../pods.js';
+import { createUnscheduledPod, runInPod, startPod, untilRunning } from '../pods.js';
 import { template } from '../samples.js';
 
 const baseCheck = checkFactoryFor('cli');
@@ -181,7 +181,7 @@ export const cliChecks: readonly Behaviour[] = [
   }),
   check('kubectl proxy listens on a Unix socket', async (lab) => {
     const socketPath = join(tmpdir(), `${lab.id}.sock`);
-    lab.later(() => rm(socketPath, { force: true }));
+    lab.onTeardown(() => rm(socketPath, { force: true }));
     await checkProxy(lab, [`--unix-socket=${socketPath}`], () => ({ socketPath }));
   }),
   check('kubectl proxy picks a port', (lab) =>
@@ -208,14 +208,14 @@ export const cliChecks: readonly Behaviour[] = [
     }
   }),
   checkOnNodes('kubectl logs cuts the log', async (lab) => {
-    await output(lab, ['sh', '-c', 'echo one; echo two']);
-    const logs = (...args: string[]) => kubectlOutput(lab, ['logs', 'pod', ...args]);
-    expect(await logs('--tail=1'), 'two\n');
-    expect(await logs('--limit-bytes=1'), 'o');
-    expect(await logs('--tail=1', '--timestamps'), /^\d{4}-\d\d-\d\dT\S+ two\n$/);
+    await runInPod(lab, ['sh', '-c', 'echo one; echo two']);
+    const readLogs = (...args: string[]) => kubectlOutput(lab, ['logs', 'pod', ...args]);
+    expect(await readLogs('--tail=1'), 'two\n');
+    expect(await readLogs('--limit-bytes=1'), 'o');
+    expect(await readLogs('--tail=1', '--timestamps'), /^\d{4}-\d\d-\d\dT\S+ two\n$/);
     await lab.sleep(1_500);
-    expect(await logs('--since=1s'), '');
-    expect(await logs('--since=24h'), 'one\ntwo\n');
+    expect(await readLogs('--since=1s'), '');
+    expect(await readLogs('--since=24h'), 'one\ntwo\n');
   }),
   baseCheck(
     'a guestbook finds its database by name',
@@ -227,7 +227,7 @@ export const cliChecks: readonly Behaviour[] = [
         spec: { selector: { app: 'store' }, ports: [{ port: 80 }] },
       });
       const name = `store.${lab.id}.svc.cluster.local`;
-      expect(await output(lab, ['nslookup', name]), nslookupAddress);
+      expect(await runInPod(lab, ['nslookup', name]), nslookupAddress);
     },
     { needs: ['nodes', 'DNS'] },
   ),

@@ -1,20 +1,20 @@
 import type { Behaviour } from '../contract.js';
 import { aggregationChecks } from './api-aggregation.js';
 import { customResourceChecks, strictness } from './api-custom-resources.js';
-import { garbageCollectionChecks, namespaces } from './api-deletion.js';
+import { garbageCollectionChecks, namespaceChecks } from './api-deletion.js';
 import { discoveryChecks } from './api-discovery.js';
-import { openapi } from './api-openapi.js';
+import { openApiChecks } from './api-openapi.js';
 import { policies } from './api-policies.js';
 import { quotas } from './api-quotas.js';
 import { watches } from './api-watches.js';
 import { webhooks } from './api-webhooks.js';
 import { daemonSetChecks, deploymentChecks, replicas } from './apps-controllers.js';
-import { cronJobChecks, jobs } from './apps-jobs.js';
+import { cronJobChecks, jobChecks } from './apps-jobs.js';
 import { statefulAppChecks } from './apps-stateful.js';
 import { authChecks } from './auth.js';
 import { cliChecks } from './cli.js';
 import { collectionChecks } from './collections.js';
-import { network } from './network.js';
+import { networkChecks } from './network.js';
 import { traffic } from './network-traffic.js';
 import { containers } from './node-containers.js';
 import { pods } from './node-pods.js';
@@ -30,9 +30,9 @@ const unsortedChecks: readonly Behaviour[] = [
   ...watches,
   ...customResourceChecks,
   ...strictness,
-  ...openapi,
+  ...openApiChecks,
   ...garbageCollectionChecks,
-  ...namespaces,
+  ...namespaceChecks,
   ...quotas,
   ...policies,
   ...webhooks,
@@ -40,12 +40,12 @@ const unsortedChecks: readonly Behaviour[] = [
   ...deploymentChecks,
   ...daemonSetChecks,
   ...statefulAppChecks,
-  ...jobs,
+  ...jobChecks,
   ...cronJobChecks,
   ...authChecks,
   ...cliChecks,
   ...scheduling,
-  ...network,
+  ...networkChecks,
   ...traffic,
   ...containers,
   ...pods,

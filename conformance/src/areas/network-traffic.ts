@@ -4,7 +4,7 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
-import { output, startPod, untilRunning } from '../pods.js';
+import { runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { respondingNames, createService, startServer, untilEndpoints, untilResponds } from './network.js';
 
@@ -42,7 +42,7 @@ socket.on('message', (text) => end(String(text))).on('error', () => {});
 setInterval(() => socket.send('?', Number(port), host, () => {}), 200);
 setTimeout(end, 5000, 'nothing');`;
   const container = { ...nodeJsContainer, args: ['-e', script, to] };
-  return (await output(lab, [], { name: clientName, container, spec })).trim();
+  return (await runInPod(lab, [], { name: clientName, container, spec })).trim();
 }
 
 async function readyNodes(lab: Lab): Promise<ApiObject[]> {

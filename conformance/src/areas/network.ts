@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including, nslookupAddress } from '../match.js';
-import { output, startPod, untilRunning } from '../pods.js';
+import { runInPod, startPod, untilRunning } from '../pods.js';
 import { sample } from '../samples.js';
 import type { ApiObject } from '../thing.js';
 import { checkDeleteCollection, checkStatus, testCondition } from '../verbs.js';
@@ -79,7 +79,7 @@ const ask = () => fetch(process.argv[1], { signal: AbortSignal.timeout(2000) }).
   .catch((error) => { if (Date.now() > until) { console.log(String(error)); process.exit(1); } setTimeout(ask, 100); });
 ask();`;
   const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script, url, expectedPattern.source] };
-  expect(await output(lab, [], { name, container, spec }), 'answered\n');
+  expect(await runInPod(lab, [], { name, container, spec }), 'answered\n');
 }
 
 export function untilEndpoints(lab: Lab, subsets: unknown, name = 'web'): Promise<ApiObject> {
@@ -177,7 +177,7 @@ const endpointChecks: readonly Behaviour[] = [
   }),
 ];
 
-const manualSlice = (name: string, ip: unknown, port: number) => ({
+const makeManualSlice = (name: string, ip: unknown, port: number) => ({
   ports: [{ name, port }],
   metadata: { name, labels: { [sliceLabel]: 'web' } },
   addressType: 'IPv4',
@@ -194,8 +194,8 @@ async function checkManualSlices(lab: Lab, podNames: readonly [string, string]):
   ];
   const webService = await createService(lab, { ports: servicePorts });
   const [firstIp, secondIp = firstIp] = addresses;
-  await lab.create('endpointslices', manualSlice('one', firstIp, 8_080));
-  await lab.create('endpointslices', manualSlice('two', secondIp, 8_081));
+  await lab.create('endpointslices', makeManualSlice('one', firstIp, 8_080));
+  await lab.create('endpointslices', makeManualSlice('two', secondIp, 8_081));
   const ip = fieldAt(webService, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${podNames[0]} 8080`), 'first-client'),
@@ -286,7 +286,7 @@ export async function respondingNames(lab: Lab, address: unknown, name: string):
   console.log((await (await fetch(process.argv[1], { headers: { connection: 'close' } })).text()).split(' ')[0]); })()`;
   const args = ['-e', script, `http://${address}/`];
   const container = { image: 'node:22-alpine', command: undefined, args };
-  return new Set((await output(lab, [], { name, container })).trim().split('\n'));
+  return new Set((await runInPod(lab, [], { name, container })).trim().split('\n'));
 }
 
 const sessionAffinityCheck = checkOnNodes('a Service keeps a client at one pod while it is asked to', async (lab) => {
@@ -312,7 +312,7 @@ async function checkTypeChange(lab: Lab, initialSpec: object, to: object, patter
 }
 
 const externalNameSpec = { type: 'ExternalName', externalName: 'example.com' };
-const noAddress = { clusterIP: '', clusterIPs: null };
+const clearedClusterIp = { clusterIP: '', clusterIPs: null };
 
 const serviceChecks: readonly Behaviour[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
@@ -327,7 +327,7 @@ const serviceChecks: readonly Behaviour[] = [
   }),
   check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
   check('a Service gives its address back for an external name', (lab) =>
-    checkTypeChange(lab, {}, { ...externalNameSpec, ...noAddress }, { ...externalNameSpec, clusterIP: (ip: unknown) => !ip }),
+    checkTypeChange(lab, {}, { ...externalNameSpec, ...clearedClusterIp }, { ...externalNameSpec, clusterIP: (ip: unknown) => !ip }),
   ),
   check('a Service gets an address in place of its external name', (lab) =>
     checkTypeChange(lab, externalNameSpec, { type: 'ClusterIP', externalName: '' }, { clusterIP: /^[\da-f.:]+$/ }),
@@ -344,7 +344,7 @@ const serviceChecks: readonly Behaviour[] = [
     checkTypeChange(
       lab,
       { type: 'NodePort' },
-      { ...externalNameSpec, ...noAddress, ports: [{ port: 80 }] },
+      { ...externalNameSpec, ...clearedClusterIp, ports: [{ port: 80 }] },
       { clusterIP: (ip: unknown) => !ip, ports: [{ nodePort: (port: unknown) => !port }] },
     ),
   ),
@@ -366,7 +366,7 @@ const serviceChecks: readonly Behaviour[] = [
 /** Runs nslookup in a pod until its output matches `expectedPattern`. */
 async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, clientName = 'client'): Promise<void> {
   await lab.wait(async () => {
-    const text = await output(lab, ['nslookup', name], { name: `${clientName}-${Date.now()}` }).catch(String);
+    const text = await runInPod(lab, ['nslookup', name], { name: `${clientName}-${Date.now()}` }).catch(String);
     return expectedPattern.test(text) ? undefined : `${name} is ${formatValue(text)}`;
   }, 'DNS');
 }
@@ -383,7 +383,7 @@ const dnsChecks: readonly Behaviour[] = [
     const suffixes = ['', `.${lab.id}`, `.${lab.id}.svc`];
     const script = suffixes.map((suffix) => `getent hosts web${suffix} || nslookup web${suffix}`).join('; ');
     expect(
-      await output(lab, ['sh', '-c', script]),
+      await runInPod(lab, ['sh', '-c', script]),
       (text: string) => text.split(ip).length > suffixes.length,
     );
   }),
@@ -413,17 +413,17 @@ const dnsChecks: readonly Behaviour[] = [
   ),
 ];
 
-const isolated = { needs: ['nodes', 'isolated containers'] as const };
+const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 
 const dnsFileChecks: readonly Behaviour[] = [
   baseCheck(
     '/etc/hosts has the names of a pod',
     async (lab) => {
       const spec = { hostname: 'first', subdomain: 'web' };
-      const text = await output(lab, ['cat', '/etc/hosts'], { spec });
+      const text = await runInPod(lab, ['cat', '/etc/hosts'], { spec });
       expect(text, new RegExp(`first\\.web\\.${lab.id}\\.svc\\.cluster\\.local\\s+first`));
     },
-    isolated,
+    needsIsolation,
   ),
   baseCheck(
     'a pod can have name servers of its own',
@@ -432,14 +432,14 @@ const dnsFileChecks: readonly Behaviour[] = [
         dnsPolicy: 'None',
         dnsConfig: { nameservers: ['1.1.1.1'], searches: ['lab.example.com'] },
       };
-      const text = await output(lab, ['cat', '/etc/resolv.conf'], { spec });
+      const text = await runInPod(lab, ['cat', '/etc/resolv.conf'], { spec });
       expect(text.trim().split('\n').sort(), ['nameserver 1.1.1.1', 'search lab.example.com']);
     },
-    isolated,
+    needsIsolation,
   ),
 ];
 
-export const network: readonly Behaviour[] = [
+export const networkChecks: readonly Behaviour[] = [
   ...endpointChecks,
   ...serviceChecks,
   ...traffic,

@@ -4,7 +4,7 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
-import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
+import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 
 const baseCheck = checkFactoryFor('node');
@@ -16,7 +16,7 @@ function shell(script: string, extraFields: object = {}): object {
 
 /** Runs `env` in a container, and checks that its output has these lines. */
 async function expectEnv(lab: Lab, container: object, expectedLines: readonly (string | RegExp)[]): Promise<void> {
-  const text = await output(lab, ['env'], { container });
+  const text = await runInPod(lab, ['env'], { container });
   const actualLines = text.split('\n');
   for (const line of expectedLines)
     if (!actualLines.some((actual) => (typeof line === 'string' ? actual === line : line.test(actual))))
@@ -77,7 +77,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
 });
 
 const resources = { requests: { cpu: '250m', memory: '32Mi' }, limits: { cpu: '1250m', memory: '64Mi' } };
-const megabyte = 1_048_576;
+const mebibyte = 1_048_576;
 
 function fieldRefEnv(name: string, fieldPath: string): object {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
@@ -95,7 +95,7 @@ const downwardApiChecks: readonly Behaviour[] = [
       resourceEnv('CPU_REQUEST', 'requests.cpu'),
       resourceEnv('MEMORY_REQUEST', 'requests.memory'),
     ];
-    const memory = [`MEMORY_LIMIT=${64 * megabyte}`, `MEMORY_REQUEST=${32 * megabyte}`];
+    const memory = [`MEMORY_LIMIT=${64 * mebibyte}`, `MEMORY_REQUEST=${32 * mebibyte}`];
     await expectEnv(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memory]);
   }),
   check("variables have the node's resources in place of limits", async (lab) => {
@@ -129,11 +129,11 @@ const downwardApiChecks: readonly Behaviour[] = [
   }),
   check('variables can be used in arguments', async (lab) => {
     const env = [{ name: 'FOO', value: 'foo' }];
-    expect(await output(lab, ['echo'], { container: { env, args: ['$(FOO)', '$$(FOO)'] } }), 'foo $(FOO)\n');
+    expect(await runInPod(lab, ['echo'], { container: { env, args: ['$(FOO)', '$$(FOO)'] } }), 'foo $(FOO)\n');
   }),
   check('variables can be used in the command', async (lab) => {
     expect(
-      await output(lab, ['echo', 'a $(FOO)'], { container: { env: [{ name: 'FOO', value: 'foo' }] } }),
+      await runInPod(lab, ['echo', 'a $(FOO)'], { container: { env: [{ name: 'FOO', value: 'foo' }] } }),
       'a foo\n',
     );
   }),
@@ -233,7 +233,7 @@ const terminationChecks: readonly Behaviour[] = [
     await lab.until('pods', 'pod', terminated({ reason: 'Error', exitCode: 1 }));
   }),
   check("a container's output is its log", async (lab) => {
-    const text = await output(lab, ['sh', '-c', 'echo out; echo err >&2']);
+    const text = await runInPod(lab, ['sh', '-c', 'echo out; echo err >&2']);
     expect(text.split('\n').sort(), ['', 'err', 'out']);
   }),
 ];
@@ -241,14 +241,14 @@ const terminationChecks: readonly Behaviour[] = [
 const commandChecks: readonly Behaviour[] = [
   check("args replace the image's arguments", async (lab) => {
     // busybox has no entrypoint: the first argument is the program to run.
-    expect(await output(lab, [], { container: { command: undefined, args: ['echo', 'args'] } }), 'args\n');
+    expect(await runInPod(lab, [], { container: { command: undefined, args: ['echo', 'args'] } }), 'args\n');
   }),
   check("a command replaces the image's", async (lab) => {
-    expect(await output(lab, ['echo', 'command']), 'command\n');
+    expect(await runInPod(lab, ['echo', 'command']), 'command\n');
   }),
   check('command and args join', async (lab) => {
     expect(
-      await output(lab, ['echo', 'command'], { container: { args: ['and', 'args'] } }),
+      await runInPod(lab, ['echo', 'command'], { container: { args: ['and', 'args'] } }),
       'command and args\n',
     );
   }),
@@ -259,33 +259,33 @@ const commandChecks: readonly Behaviour[] = [
   }),
 ];
 
-function init(name: string, script: string): object {
+function initContainer(name: string, script: string): object {
   return { ...shell(script), name };
 }
 
-const initialized = (status: string, extraFields: object = {}) =>
+const initializedCondition = (status: string, extraFields: object = {}) =>
   including({ type: 'Initialized', status, ...extraFields });
 
 async function checkInitFailure(lab: Lab, restartPolicy: string, status: object): Promise<void> {
-  const initContainers = [init('first', 'exit 1'), init('second', 'true')];
+  const initContainers = [initContainer('first', 'exit 1'), initContainer('second', 'true')];
   await startPod(lab, { spec: { restartPolicy, initContainers } });
   const pod = await lab.until('pods', 'pod', { status });
-  expect(fieldAt(pod, 'status.conditions'), initialized('False', { reason: 'ContainersNotInitialized' }));
+  expect(fieldAt(pod, 'status.conditions'), initializedCondition('False', { reason: 'ContainersNotInitialized' }));
   const notStartedStatus = { state: { running: absent, terminated: absent }, restartCount: 0 };
   expect(pod, { status: { containerStatuses: [notStartedStatus] } });
   expect(fieldAt(pod, 'status.initContainerStatuses.1'), notStartedStatus);
 }
 
-const initContainers: readonly Behaviour[] = [
+const initContainerChecks: readonly Behaviour[] = [
   ...(['Always', 'Never'] as const).map((restartPolicy) =>
     check(`init containers run in order with restartPolicy ${restartPolicy}`, async (lab) => {
       const mainContainer = restartPolicy === 'Always' ? idleContainer : shell('true');
-      const spec = { restartPolicy, initContainers: [init('first', 'true'), init('second', 'true')] };
+      const spec = { restartPolicy, initContainers: [initContainer('first', 'true'), initContainer('second', 'true')] };
       await startPod(lab, { container: mainContainer, spec });
       const completedStatus = { state: { terminated: { exitCode: 0 } } };
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
       const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [completedStatus, completedStatus] } });
-      expect(fieldAt(pod, 'status.conditions'), initialized('True'));
+      expect(fieldAt(pod, 'status.conditions'), initializedCondition('True'));
       const finishTimes = [0, 1].map((index) =>
         String(fieldAt(pod, `status.initContainerStatuses.${index}.state.terminated.finishedAt`)),
       );
@@ -338,15 +338,15 @@ const runningPodChecks: readonly Behaviour[] = [
     });
   }),
   check('the log is cut as asked', async (lab) => {
-    await output(lab, ['sh', '-c', 'echo one; echo two; echo three']);
-    expect(await logOf(lab, 'pod', { tailLines: 1 }), 'three\n');
-    expect(await logOf(lab, 'pod', { limitBytes: 5 }), 'one\nt');
+    await runInPod(lab, ['sh', '-c', 'echo one; echo two; echo three']);
+    expect(await readLog(lab, 'pod', { tailLines: 1 }), 'three\n');
+    expect(await readLog(lab, 'pod', { limitBytes: 5 }), 'one\nt');
     expect(
-      await logOf(lab, 'pod', { tailLines: 1, timestamps: 'true' }),
+      await readLog(lab, 'pod', { tailLines: 1, timestamps: 'true' }),
       /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+) three\n$/,
     );
     await lab.sleep(1_500);
-    expect(await logOf(lab, 'pod', { sinceSeconds: 1 }), '');
+    expect(await readLog(lab, 'pod', { sinceSeconds: 1 }), '');
   }),
   check('a deadline that is set later ends a running pod', async (lab) => {
     await startPod(lab);
@@ -369,6 +369,6 @@ export const containers: readonly Behaviour[] = [
   ...downwardApiChecks,
   ...terminationChecks,
   ...commandChecks,
-  ...initContainers,
+  ...initContainerChecks,
   ...runningPodChecks,
 ];

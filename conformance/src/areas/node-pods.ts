@@ -6,7 +6,7 @@ import WebSocket from 'ws';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue } from '../match.js';
-import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
+import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { checkStatus, testCondition } from '../verbs.js';
 
@@ -66,7 +66,7 @@ const generationChecks: readonly Behaviour[] = [
     "a pod's generation counts its deletion",
     async (lab) => {
       const metadata = { name: 'pod', generation: 100, finalizers: ['example.com/lab'] };
-      lab.later(() => lab.patch('pods', 'pod', { metadata: { finalizers: null } }));
+      lab.onTeardown(() => lab.patch('pods', 'pod', { metadata: { finalizers: null } }));
       expect(
         await createUnscheduledPod(lab, {
           metadata,
@@ -155,12 +155,12 @@ async function createTaintedNode(lab: Lab, tolerationSecondsByPod: Readonly<Reco
   await setTaint(lab, true);
 }
 
-async function setTaint(lab: Lab, isOn: boolean): Promise<void> {
+async function setTaint(lab: Lab, isTainted: boolean): Promise<void> {
   const labTaint = { key: 'lab', value: 'yes', effect: 'NoExecute' };
   await lab.replace('nodes', lab.id, (node) => {
     const allTaints = (fieldAt(node, 'spec.taints') ?? []) as { key: string }[];
     const otherTaints = allTaints.filter(({ key }) => key !== 'lab');
-    return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...otherTaints, labTaint] : otherTaints } };
+    return { ...node, spec: { ...propertiesOf(node.spec), taints: isTainted ? [...otherTaints, labTaint] : otherTaints } };
   });
 }
 
@@ -310,7 +310,7 @@ async function startListener(lab: Lab): Promise<unknown> {
 
 async function untilRequested(lab: Lab, path: string): Promise<void> {
   await lab.wait(async () => {
-    const text = await logOf(lab, 'listener');
+    const text = await readLog(lab, 'listener');
     return text.includes(path) ? undefined : `heard ${formatValue(text)}`;
   }, path);
 }
@@ -429,7 +429,7 @@ const resizes: readonly Behaviour[] = [
 
 const otherChecks: readonly Behaviour[] = [
   checkOnNodes('a log is read over a WebSocket', async (lab) => {
-    await output(lab, ['echo', 'container is alive']);
+    await runInPod(lab, ['echo', 'container is alive']);
     const url = lab.connection.url(lab.path('pods', 'pod', { sub: 'log' }));
     url.protocol = url.protocol.replace('http', 'ws');
     const { tls, headers } = lab.connection;
@@ -437,7 +437,7 @@ const otherChecks: readonly Behaviour[] = [
       headers: { ...headers },
       ...(tls as WebSocket.ClientOptions),
     });
-    lab.later(async () => socket.terminate());
+    lab.onTeardown(async () => socket.terminate());
     const chunks: Buffer[] = [];
     socket.on('message', (data: Buffer) => chunks.push(data));
     await new Promise<void>((resolve, reject) => {
@@ -453,7 +453,7 @@ const otherChecks: readonly Behaviour[] = [
       const isKubelab = (await lab.connection.call('GET', '/version')).text.includes('+kubelab');
       const reference = isKubelab ? 'pause' : 'registry.k8s.io/pause:3.10';
       const volumes = [{ name: 'lab', image: { reference } }];
-      const files = await output(lab, ['ls', '/lab'], { container: { volumeMounts }, spec: { volumes } });
+      const files = await runInPod(lab, ['ls', '/lab'], { container: { volumeMounts }, spec: { volumes } });
       expect(files, /^(pause|image\.json)$/m);
     },
     { needs: ['nodes', 'isolated containers'], since: 36 },

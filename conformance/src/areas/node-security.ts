@@ -4,10 +4,10 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
-import { createUnscheduledPod, output } from '../pods.js';
+import { createUnscheduledPod, runInPod } from '../pods.js';
 
 const check = checkFactoryFor('node');
-const isolated = { needs: ['nodes', 'isolated containers'] as const };
+const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 
 /** Runs `id` with a security context. */
 async function expectUser(
@@ -16,10 +16,10 @@ async function expectUser(
   securityContext: object,
   expectedOutput: RegExp,
 ): Promise<void> {
-  expect(await output(lab, ['id'], { [where]: { securityContext } }), expectedOutput);
+  expect(await runInPod(lab, ['id'], { [where]: { securityContext } }), expectedOutput);
 }
 
-const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => check(title, run, isolated);
+const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => check(title, run, needsIsolation);
 
 export const security: readonly Behaviour[] = [
   checkIsolated('a container runs as user 65534', (lab) =>
@@ -33,14 +33,14 @@ export const security: readonly Behaviour[] = [
   ),
   checkIsolated('an unprivileged container adds no network device', async (lab) => {
     const securityContext = { privileged: false };
-    const text = await output(lab, ['sh', '-c', 'ip link add lab type dummy 2>&1 || true'], {
+    const text = await runInPod(lab, ['sh', '-c', 'ip link add lab type dummy 2>&1 || true'], {
       container: { securityContext },
     });
     expect(text, /not permitted/);
   }),
   checkIsolated('a container cannot gain privileges', async (lab) => {
     const securityContext = { runAsUser: 1_000, allowPrivilegeEscalation: false };
-    const text = await output(lab, ['grep', 'NoNewPrivs', '/proc/self/status'], {
+    const text = await runInPod(lab, ['grep', 'NoNewPrivs', '/proc/self/status'], {
       container: { securityContext },
     });
     expect(text, /NoNewPrivs:\s+1/);
@@ -50,7 +50,7 @@ export const security: readonly Behaviour[] = [
       `a container ${readOnlyRootFilesystem ? 'cannot' : 'can'} write to its root`,
       async (lab) => {
         const container = { securityContext: { readOnlyRootFilesystem } };
-        const text = await output(lab, ['sh', '-c', 'touch /lab-file && echo written || echo refused'], {
+        const text = await runInPod(lab, ['sh', '-c', 'touch /lab-file && echo written || echo refused'], {
           container,
         });
         expect(text, readOnlyRootFilesystem ? /refused/ : /written/);
@@ -60,7 +60,7 @@ export const security: readonly Behaviour[] = [
   checkIsolated('a pod has its own kernel settings', async (lab) => {
     const securityContext = { sysctls: [{ name: 'kernel.shm_rmid_forced', value: '1' }] };
     expect(
-      await output(lab, ['cat', '/proc/sys/kernel/shm_rmid_forced'], { spec: { securityContext } }),
+      await runInPod(lab, ['cat', '/proc/sys/kernel/shm_rmid_forced'], { spec: { securityContext } }),
       '1\n',
     );
   }),
@@ -76,13 +76,13 @@ export const security: readonly Behaviour[] = [
   checkIsolated('/etc/hosts has aliases', async (lab) => {
     const hostAliases = [{ ip: '123.45.67.89', hostnames: ['foo', 'bar'] }];
     expect(
-      await output(lab, ['cat', '/etc/hosts'], { spec: { hostAliases } }),
+      await runInPod(lab, ['cat', '/etc/hosts'], { spec: { hostAliases } }),
       /123\.45\.67\.89\s+foo\s+bar/,
     );
   }),
   checkIsolated('/etc/hosts is written by the kubelet', async (lab) => {
-    expect(await output(lab, ['cat', '/etc/hosts']), /^# Kubernetes-managed hosts file/);
-    const hostsFile = await output(lab, ['cat', '/etc/hosts'], { name: 'host', spec: { hostNetwork: true } });
+    expect(await runInPod(lab, ['cat', '/etc/hosts']), /^# Kubernetes-managed hosts file/);
+    const hostsFile = await runInPod(lab, ['cat', '/etc/hosts'], { name: 'host', spec: { hostNetwork: true } });
     expect(hostsFile.startsWith('# Kubernetes-managed hosts file.'), false, 'with hostNetwork');
   }),
 ];

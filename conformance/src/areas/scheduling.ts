@@ -63,16 +63,16 @@ async function checkPreemption(
   finalizers: string[] = [],
 ): Promise<void> {
   await createTestNode(lab);
-  lab.later(() => lab.patch('pods', 'low', { metadata: { finalizers: null } }));
-  const low = { priorityClassName: await createPriorityClass(lab, 1) };
-  const middle = { priorityClassName: await createPriorityClass(lab, 100) };
+  lab.onTeardown(() => lab.patch('pods', 'low', { metadata: { finalizers: null } }));
+  const lowPriority = { priorityClassName: await createPriorityClass(lab, 1) };
+  const mediumPriority = { priorityClassName: await createPriorityClass(lab, 100) };
   await startPod(lab, {
     name: 'low',
     container: withCpu('2'),
-    spec: onTestNode(lab, low),
+    spec: onTestNode(lab, lowPriority),
     metadata: { finalizers },
   });
-  await startPod(lab, { name: 'middle', container: withCpu('2'), spec: onTestNode(lab, middle) });
+  await startPod(lab, { name: 'middle', container: withCpu('2'), spec: onTestNode(lab, mediumPriority) });
   await lab.until('pods', 'low', scheduled);
   await lab.until('pods', 'middle', scheduled);
   const spec = {
@@ -80,7 +80,7 @@ async function checkPreemption(
     ...onTestNode(lab, preemptorSpec),
   };
   const metadata = { name: lab.id };
-  lab.later(() => lab.remove('pods', lab.id, { gracePeriodSeconds: 0 }, { namespace }));
+  lab.onTeardown(() => lab.remove('pods', lab.id, { gracePeriodSeconds: 0 }, { namespace }));
   await lab.create('pods', { metadata, spec: { terminationGracePeriodSeconds: 0, ...spec } }, { namespace });
   if (finalizers.length > 0) {
     const disruptionCondition = { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' };

@@ -9,7 +9,7 @@ import { checkEveryVerb, checkStatus, testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('storage');
 
-const immutables = (['configmaps', 'secrets'] as const).map((plural) =>
+const immutabilityChecks = (['configmaps', 'secrets'] as const).map((plural) =>
   check(`immutable ${plural === 'secrets' ? 'Secrets' : 'ConfigMaps'} stay as they are`, async (lab) => {
     await lab.create(plural, { data: { color: 'cmVk' } });
     await lab.patch(plural, lab.id, { data: { color: 'Ymx1ZQ==' } });
@@ -27,7 +27,7 @@ const immutables = (['configmaps', 'secrets'] as const).map((plural) =>
 );
 
 export const storageObjects: readonly Behaviour[] = [
-  ...immutables,
+  ...immutabilityChecks,
   check('pods with volumes of a CSI driver are stored', async (lab) => {
     const volumes = [{ name: 'lab', csi: { driver: 'lab.example.com', volumeAttributes: { size: 'big' } } }];
     const manifest = {

@@ -4,13 +4,13 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { fieldAt, expect, formatValue } from '../match.js';
-import { exec, logOf, output, startPod, untilRunning } from '../pods.js';
+import { exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 import type { Manifest } from '../thing.js';
 
 const baseCheck = checkFactoryFor('storage');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
-const isolated = { needs: ['nodes', 'isolated containers'] as const };
+const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
 
@@ -24,10 +24,10 @@ function runWithVolume(
   extraFields: object = {},
 ): Promise<string> {
   const volumes = [{ name: 'lab', ...volume }];
-  return output(lab, command, { container: { volumeMounts, ...extraFields }, spec: { volumes } });
+  return runInPod(lab, command, { container: { volumeMounts, ...extraFields }, spec: { volumes } });
 }
 
-function modeOf(lab: Lab, volume: object, path: string): Promise<string> {
+function readFileMode(lab: Lab, volume: object, path: string): Promise<string> {
   return runWithVolume(lab, volume, ['stat', '-L', '-c', '%a', path]);
 }
 
@@ -93,8 +93,8 @@ async function untilFileHas(lab: Lab, path: string, expectedContent: string | Re
   await lab.wait(
     async () => {
       const { out } = await exec(lab, ['cat', path]);
-      const isRight = typeof expectedContent === 'string' ? out === expectedContent : expectedContent.test(out);
-      return isRight ? undefined : `has ${formatValue(out)}, not ${expectedContent}`;
+      const matches = typeof expectedContent === 'string' ? out === expectedContent : expectedContent.test(out);
+      return matches ? undefined : `has ${formatValue(out)}, not ${expectedContent}`;
     },
     path,
     updateLimitMs,
@@ -106,7 +106,7 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
   await untilRunning(lab);
 }
 
-const item = { items: [{ key: 'color', path: 'deep/er/hue' }] };
+const nestedPathItems = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
 const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
   const createSettings = (lab: Lab) => lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
@@ -116,7 +116,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
         volumes: [{ name: 'lab', ...volume('settings', fields) }],
         securityContext: { runAsUser: 1000, fsGroup: 1001 },
       };
-      const text = await output(lab, ['sh', '-c', 'id -u; cat "$0"', path], {
+      const text = await runInPod(lab, ['sh', '-c', 'id -u; cat "$0"', path], {
         container: { volumeMounts },
         spec,
       });
@@ -129,16 +129,16 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
     }),
     check(`${title} takes a default mode`, async (lab) => {
       await createSettings(lab);
-      expect(await modeOf(lab, volume('settings', { defaultMode: 0o400 }), '/lab/color'), '400\n');
+      expect(await readFileMode(lab, volume('settings', { defaultMode: 0o400 }), '/lab/color'), '400\n');
     }),
     check(`${title} puts keys at chosen paths`, async (lab) => {
       await createSettings(lab);
-      expect(await runWithVolume(lab, volume('settings', item), ['cat', '/lab/deep/er/hue']), 'red');
+      expect(await runWithVolume(lab, volume('settings', nestedPathItems), ['cat', '/lab/deep/er/hue']), 'red');
     }),
     check(`${title} takes a mode for each path`, async (lab) => {
       await createSettings(lab);
       const items = [{ key: 'color', path: 'hue', mode: 0o400 }];
-      expect(await modeOf(lab, volume('settings', { items }), '/lab/hue'), '400\n');
+      expect(await readFileMode(lab, volume('settings', { items }), '/lab/hue'), '400\n');
     }),
     check(`${title} can be mounted twice`, async (lab) => {
       await createSettings(lab);
@@ -146,14 +146,14 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
       const mounts = [...volumeMounts, { name: 'two', mountPath: '/two' }];
       const container = { volumeMounts: mounts };
       expect(
-        await output(lab, ['cat', '/lab/color', '/two/size'], { container, spec: { volumes } }),
+        await runInPod(lab, ['cat', '/lab/color', '/two/size'], { container, spec: { volumes } }),
         'redbig',
       );
     }),
     baseCheck(
       `${title} can be read by other users than root`,
       (lab) => checkAsNonRoot(lab, { defaultMode: 0o440 }, '/lab/color'),
-      isolated,
+      needsIsolation,
     ),
     baseCheck(
       `${title} follows optional objects that come, change and go`,
@@ -188,13 +188,13 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
     ),
     baseCheck(
       `${title} with chosen paths can be read by other users than root`,
-      (lab) => checkAsNonRoot(lab, item, '/lab/deep/er/hue'),
-      isolated,
+      (lab) => checkAsNonRoot(lab, nestedPathItems, '/lab/deep/er/hue'),
+      needsIsolation,
     ),
   ];
 });
 
-const megabyte = 1_048_576;
+const mebibyte = 1_048_576;
 const resources = { requests: { cpu: '250m', memory: '32Mi' }, limits: { cpu: '1250m', memory: '64Mi' } };
 const labels = { app: 'pod', color: 'red' };
 
@@ -237,38 +237,38 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
   return [
     resourceCheck('CPU limit', 'limits.cpu', '2'),
     resourceCheck('CPU request in thousandths', 'requests.cpu', '250', { divisor: '1m' }),
-    resourceCheck('memory limit', 'limits.memory', String(64 * megabyte)),
-    resourceCheck('memory request', 'requests.memory', String(32 * megabyte)),
+    resourceCheck('memory limit', 'limits.memory', String(64 * mebibyte)),
+    resourceCheck('memory request', 'requests.memory', String(32 * mebibyte)),
     resourceCheck("node's CPUs in place of a limit", 'limits.cpu', /^[1-9]\d*$/, { limited: false }),
     resourceCheck("node's memory in place of a limit", 'limits.memory', /^[1-9]\d{6,}$/, { limited: false }),
     check(`${title} has the pod's name`, async (lab) => {
       expect(await runWithVolume(lab, downwardVolume(podNameItems, isProjected), ['cat', '/lab/name']), 'pod');
     }),
     check(`${title} takes a default mode`, async (lab) => {
-      expect(await modeOf(lab, downwardVolume(podNameItems, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
+      expect(await readFileMode(lab, downwardVolume(podNameItems, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
     }),
     check(`${title} takes a mode of its own`, async (lab) => {
       const volume = downwardVolume(
         podNameItems.map((file) => ({ ...file, mode: 0o400 })),
         isProjected,
       );
-      expect(await modeOf(lab, volume, '/lab/name'), '400\n');
+      expect(await readFileMode(lab, volume, '/lab/name'), '400\n');
     }),
     updateCheck('labels'),
     updateCheck('annotations'),
   ];
 });
 
-const media = [
+const emptyDirMedia = [
   { name: 'on disk', emptyDir: {} },
   { name: 'in memory', emptyDir: { medium: 'Memory' } },
 ];
 
 const emptyDirChecks: readonly Behaviour[] = [
-  ...media.flatMap(({ name, emptyDir }) => [
+  ...emptyDirMedia.flatMap(({ name, emptyDir }) => [
     check(`an emptyDir ${name} is open to all`, async (lab) => {
       // Like the official check, this check ignores the sticky bit, which a tmpfs has by default.
-      expect(await modeOf(lab, { emptyDir }, '/lab'), /^1?777\n$/);
+      expect(await readFileMode(lab, { emptyDir }, '/lab'), /^1?777\n$/);
     }),
     ...['644', '666', '777'].flatMap((mode) => {
       const script = `echo hello > "$0"; chmod ${mode} "$0"; stat -c %a "$0"; cat "$0"`;
@@ -291,7 +291,7 @@ const emptyDirChecks: readonly Behaviour[] = [
             );
             expect(text, `1001\n${mode}\nhello\n`);
           },
-          isolated,
+          needsIsolation,
         ),
       ];
     }),
@@ -308,7 +308,7 @@ const emptyDirChecks: readonly Behaviour[] = [
     await startPod(lab, { spec: { containers: [writerContainer, readerContainer], volumes: [{ name: 'lab', emptyDir: {} }] } });
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
     await lab.wait(async () => {
-      const text = await logOf(lab, 'pod', { container: 'reader' });
+      const text = await readLog(lab, 'pod', { container: 'reader' });
       return text === 'hello\n' ? undefined : `the reader has ${formatValue(text)}`;
     }, 'the file');
   }),
@@ -370,15 +370,15 @@ const subPaths: readonly Behaviour[] = [
 ];
 
 /** Kubernetes' conformance suite lists the subPathExpr checks under sig-node. */
-const nodeArea = checkFactoryFor('node');
+const nodeAreaCheck = checkFactoryFor('node');
 const needsNodes = { needs: ['nodes'] as const };
 
 const subPathExprChecks: readonly Behaviour[] = [
-  nodeArea(
+  nodeAreaCheck(
     'subPathExpr picks a folder of the volume',
     async (lab) => {
       const command = ['sh', '-c', 'echo hello > "$0"; cat "$1"', '/lab/file', '/whole/inner/file'];
-      const text = await output(lab, command, {
+      const text = await runInPod(lab, command, {
         container: withSubPathExpr('$(FOLDER)'),
         spec: { volumes: emptyDir },
       });
@@ -386,9 +386,9 @@ const subPathExprChecks: readonly Behaviour[] = [
     },
     needsNodes,
   ),
-  nodeArea('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), needsNodes),
-  nodeArea('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), needsNodes),
-  nodeArea(
+  nodeAreaCheck('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), needsNodes),
+  nodeAreaCheck('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), needsNodes),
+  nodeAreaCheck(
     'subPathExpr is mended by an annotation',
     async (lab) => {
       const env = [
@@ -408,7 +408,7 @@ const subPathExprChecks: readonly Behaviour[] = [
     },
     { ...needsNodes, limitMs: 90_000 },
   ),
-  nodeArea(
+  nodeAreaCheck(
     'subPathExpr stays as the container started',
     async (lab) => {
       const env = [
@@ -455,7 +455,7 @@ const otherChecks: readonly Behaviour[] = [
     ];
     const container = { volumeMounts: [...volumeMounts, { name: 'two', mountPath: '/two' }] };
     expect(
-      await output(lab, ['cat', '/lab/color', '/two/color'], { container, spec: { volumes } }),
+      await runInPod(lab, ['cat', '/lab/color', '/two/color'], { container, spec: { volumes } }),
       'redblue',
     );
   }),

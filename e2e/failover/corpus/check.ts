@@ -67,14 +67,14 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   const cluster = await startCluster(t, scratch);
   // Create the namespaces in advance to save time: a trial that creates its namespace also waits for the
   // namespace's deletion.
-  const namespaces = join(scratch, 'namespaces.yaml');
+  const namespacesFile = join(scratch, 'namespaces.yaml');
   const items = trials.map((trial) => ({
     apiVersion: 'v1',
     kind: 'Namespace',
     metadata: { name: idOf(trial) },
   }));
-  writeFileSync(namespaces, stringify({ apiVersion: 'v1', kind: 'List', items }));
-  await cluster.kubelab('kubectl', 'create', '-f', namespaces);
+  writeFileSync(namespacesFile, stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await cluster.kubelab('kubectl', 'create', '-f', namespacesFile);
   const runIn = async (pool: string, queue: Iterable<Trial>) => {
     for (const trial of queue)
       await checkTrial(t, trial, { cluster, pool, folder: join(reportsFolder ?? scratch, idOf(trial)) });

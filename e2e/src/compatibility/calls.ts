@@ -14,13 +14,13 @@ export interface CompatibilityCall extends JsonSelection {
   /** The call is repeated until its output matches, because the cluster needs time to reach that state. */
   readonly repeatUntil?: RegExp;
   /** The call changes the cluster, or its result cannot change, so it is never repeated. */
-  readonly once?: true;
+  readonly runsOnce?: true;
   /** Only `.ci/run --all` makes the call. */
   readonly isSlow?: true;
 }
 
 const webServiceRef = { group: '', resource: 'services', namespace: 'default', name: 'web' };
-const identity = /\.(kind|namespace|name|type|user|verb|resource)$/;
+const identityFields = /\.(kind|namespace|name|type|user|verb|resource)$/;
 /**
  * Span fields that are skipped because they vary. For example, `error` is set only if two writers happen to
  * conflict.
@@ -58,8 +58,8 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: 'env', prints: /^export \w+=/gm },
   { line: 'env etcdctl', prints: /^export \w+=/gm },
   { line: 'kill no-such-component' },
-  { line: 'trace apply -f objects.yaml -o json', once: true, skip: spanDetails },
-  { line: 'kubectl apply -f broken.yaml', once: true },
+  { line: 'trace apply -f objects.yaml -o json', runsOnce: true, skip: spanDetails },
+  { line: 'kubectl apply -f broken.yaml', runsOnce: true },
   { line: 'services -o json', values: /./ },
   { line: 'services absent' },
   { line: 'why service/web -o json', values: /\.(works|state)$/, repeatUntil: /"works": true/ },
@@ -84,10 +84,10 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   },
   { line: 'incidents -o json', skip: incidentDetails, repeatUntil: /broken/ },
   { line: 'incidents 999' },
-  { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', once: true, values: faultFields },
+  { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', runsOnce: true, values: faultFields },
   { line: 'chaos list -o json', values: faultFields },
-  { line: 'chaos heal -o json', once: true, values: faultFields },
-  { line: 'chaos inject kill dns-0 -o json', once: true, values: /\.(kind|target)$/ },
+  { line: 'chaos heal -o json', runsOnce: true, values: faultFields },
+  { line: 'chaos inject kill dns-0 -o json', runsOnce: true, values: /\.(kind|target)$/ },
   {
     line: 'incidents last -o json',
     values: /^\.(state|subjects\[\])$/,
@@ -95,8 +95,8 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
     repeatUntil: /"resolved"/,
   },
   { line: 'chaos report -o json' },
-  { line: 'scenario run scenario.yaml -o json', once: true, values: /^\.passed$/, skip: verdictDetails },
-  { line: 'scenario run sleep.yaml -o json', once: true, skip: /^\.verdict/, scales: { '.atMs': 200 } },
+  { line: 'scenario run scenario.yaml -o json', runsOnce: true, values: /^\.passed$/, skip: verdictDetails },
+  { line: 'scenario run sleep.yaml -o json', runsOnce: true, skip: /^\.verdict/, scales: { '.atMs': 200 } },
   { line: 'scenario list -o json', values: /\.(name|id)$/ },
   { line: 'exercise list -o json', values: /\.(name|id)$/ },
   { line: 'addons list -o json', values: /\.(name|state)$/ },
@@ -115,19 +115,19 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: '/dashboard/message', body: {} },
   { line: '/dashboard/call', body: { component: 'etcd-raft-0', method: 'debug.raft' }, values: /\.role$/ },
   { line: '/dashboard/traces', body: {} },
-  { line: '/dashboard/history/changes', body: webServiceRef, values: identity },
+  { line: '/dashboard/history/changes', body: webServiceRef, values: identityFields },
   { line: '/dashboard/history/object', body: { ...webServiceRef, revision: 2 } },
   { line: '/dashboard/history/between', body: { from: 2, to: 20 } },
   { line: '/dashboard/past/status', body: {}, values: /ageMaxMs/, skip: /\.gaps\[\]/ },
-  { line: '/dashboard/past/changes', body: webServiceRef, values: identity },
-  { line: '/dashboard/past/revisions', body: webServiceRef, values: identity, skip: /\.object\.\w+\./ },
+  { line: '/dashboard/past/changes', body: webServiceRef, values: identityFields },
+  { line: '/dashboard/past/revisions', body: webServiceRef, values: identityFields, skip: /\.object\.\w+\./ },
   { line: '/dashboard/past/object', body: { ...webServiceRef, revision: 1e6 }, skip: /\.object\.\w+\./ },
-  { line: '/dashboard/past/edits', body: webServiceRef, values: identity, skip: /\.after\.\w+\./ },
-  { line: '/dashboard/past/differences', body: { ...webServiceRef, from: 1, to: 1e6 }, values: identity },
+  { line: '/dashboard/past/edits', body: webServiceRef, values: identityFields, skip: /\.after\.\w+\./ },
+  { line: '/dashboard/past/differences', body: { ...webServiceRef, from: 1, to: 1e6 }, values: identityFields },
   {
     line: '/dashboard/past/rollouts',
     body: { sinceMs: 0, untilMs: 4e12, namespace: 'default' },
-    values: identity,
+    values: identityFields,
   },
   { line: '/dashboard/past/events', body: { namespace: 'default' }, skip: /\.metadata\./ },
   { line: '/dashboard/past/traces', body: {} },
@@ -158,10 +158,10 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   },
   ...componentsWithMetrics.map((name) => ({ line: `metrics ${name}`, prints: metricNames })),
   { line: 'scenario run broken.yaml' },
-  { line: 'scenario run failover.yaml --report DATA/report', once: true },
+  { line: 'scenario run failover.yaml --report DATA/report', runsOnce: true },
   {
     line: 'DATA/report/report.json',
-    once: true,
+    runsOnce: true,
     values: /\.(format|title|verdict|name|limits\.\w+)$/,
     skip: /\.(incidents|notes)\[\]/,
     scales: {
@@ -172,20 +172,20 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
       '.cases[].timeline[].latencyMaxMs': 10,
     },
   },
-  { line: 'DATA/report/junit.xml', once: true, prints: /<\w+|\b(tests|failures|name)="[^"]*"/g },
-  { line: 'DATA/report/client-steps.log', once: true, prints: /(?<=^\S+Z )kubelab \w+ ms=/gm },
-  { line: 'DATA/report/report.html', once: true },
-  { line: 'trace record DATA/trace.ndjson --duration 3s', once: true, isSlow: true },
+  { line: 'DATA/report/junit.xml', runsOnce: true, prints: /<\w+|\b(tests|failures|name)="[^"]*"/g },
+  { line: 'DATA/report/client-steps.log', runsOnce: true, prints: /(?<=^\S+Z )kubelab \w+ ms=/gm },
+  { line: 'DATA/report/report.html', runsOnce: true },
+  { line: 'trace record DATA/trace.ndjson --duration 3s', runsOnce: true, isSlow: true },
   {
     line: 'trace replay DATA/trace.ndjson --speed max --all --to apiserver -o json',
     skip: /answerTo|trace/,
     isSlow: true,
   },
-  { line: 'backup DATA/backup.tar', once: true, isSlow: true },
-  { line: 'check --duration 2s --faults none --seed 1 -o json', once: true, isSlow: true },
-  { line: 'exercise start no-answer', once: true, isSlow: true },
+  { line: 'backup DATA/backup.tar', runsOnce: true, isSlow: true },
+  { line: 'check --duration 2s --faults none --seed 1 -o json', runsOnce: true, isSlow: true },
+  { line: 'exercise start no-answer', runsOnce: true, isSlow: true },
   { line: 'exercise check -o json', isSlow: true },
-  { line: 'exercise solve -o json', once: true, isSlow: true },
-  { line: 'verdict start -o json', skip: verdictDetails, once: true, isSlow: true },
-  { line: '/dashboard/logout', body: {}, once: true },
+  { line: 'exercise solve -o json', runsOnce: true, isSlow: true },
+  { line: 'verdict start -o json', skip: verdictDetails, runsOnce: true, isSlow: true },
+  { line: '/dashboard/logout', body: {}, runsOnce: true },
 ];

@@ -39,7 +39,7 @@ export function recordedFacts(file: 'declared.json' | 'observed.json'): Facts {
   return mergedFacts;
 }
 
-export function lostFacts(recorded: readonly string[] = [], currentFacts: readonly string[] = []): string[] {
+export function findLostFacts(recorded: readonly string[] = [], currentFacts: readonly string[] = []): string[] {
   return recorded.filter((fact) => !currentFacts.includes(fact));
 }
 
@@ -79,20 +79,20 @@ export function jsonFacts(documents: readonly unknown[], selection: JsonSelectio
 
 function pathFacts(path: string, values: readonly unknown[], selection: JsonSelection): string[] {
   const typeOf = (value: unknown): string => (Array.isArray(value) ? 'list' : typeof value);
-  const isTime = (value: unknown): boolean =>
+  const isEpochTime = (value: unknown): boolean =>
     path.endsWith('Ms') && typeof value === 'number' && value > epochMsRange.min && value < epochMsRange.max;
   const facts = values
     .filter((value) => typeOf(value) !== 'object')
-    .map((value) => `${path}: ${isTime(value) ? 'epoch milliseconds' : typeOf(value)}`);
+    .map((value) => `${path}: ${isEpochTime(value) ? 'epoch milliseconds' : typeOf(value)}`);
   if (new Set(values.map(typeOf)).size === 1 && !untypedPaths.test(path)) facts.push(`${path} has one type`);
   if (selection.values?.test(path)) {
     const scalars = values.filter((value) => typeof value !== 'object');
     facts.push(...scalars.map((value) => `${path} = ${JSON.stringify(value)}`));
   }
-  const min = selection.scales?.[path];
-  if (min !== undefined) {
+  const lowerBound = selection.scales?.[path];
+  if (lowerBound !== undefined) {
     const largest = Math.max(...values.map(Number));
-    if (largest >= min && largest < min * 1_000) facts.push(`${path} is between ${min} and ${min * 1_000}`);
+    if (largest >= lowerBound && largest < lowerBound * 1_000) facts.push(`${path} is between ${lowerBound} and ${lowerBound * 1_000}`);
   }
   return facts;
 }

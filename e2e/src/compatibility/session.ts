@@ -10,7 +10,7 @@ import { type TestCluster, testCluster } from '../cluster.js';
 import { run, sleep } from '../run.js';
 import { untilSubnetIsFree } from '../turns.js';
 import type { CompatibilityCall } from './calls.js';
-import { fixturesFolder, jsonFacts, lostFacts } from './facts.js';
+import { fixturesFolder, jsonFacts, findLostFacts } from './facts.js';
 
 const port = 28_343;
 const settleMs = 30_000;
@@ -61,8 +61,8 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
         const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
         const printed = [...new Set(call.prints && text.match(call.prints))].sort();
         const facts = [outcome, ...fieldFacts, ...printed.map((match) => `prints ${match}`)];
-        const isSettled = (call.repeatUntil?.test(text) ?? true) && lostFacts(expectedFacts, facts).length === 0;
-        if (isSettled || call.once) return facts;
+        const isSettled = (call.repeatUntil?.test(text) ?? true) && findLostFacts(expectedFacts, facts).length === 0;
+        if (isSettled || call.runsOnce) return facts;
         if (performance.now() > deadlineMs) {
           if (expectedFacts === undefined) throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
           return facts;
@@ -78,19 +78,19 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
 
 /** Signs in to the dashboard as a script does, and returns a function that requests a route. */
 async function signIn(cluster: TestCluster) {
-  const link = new URL(/http:\S+/.exec(await cluster.kubelab('dashboard'))?.[0] ?? '');
-  const login = await fetch(link, { redirect: 'manual' });
-  const cookie = login.headers.get('set-cookie')?.split(';')[0];
-  if (cookie === undefined) throw new Error(`/login responded with ${login.status} and no cookie`);
+  const signInLink = new URL(/http:\S+/.exec(await cluster.kubelab('dashboard'))?.[0] ?? '');
+  const loginResponse = await fetch(signInLink, { redirect: 'manual' });
+  const cookie = loginResponse.headers.get('set-cookie')?.split(';')[0];
+  if (cookie === undefined) throw new Error(`/login responded with ${loginResponse.status} and no cookie`);
   return async (call: CompatibilityCall): Promise<Output> => {
     const { line, body } = call;
     if (call.isWebSocket)
       return readFrames(
-        new WebSocket(`ws://${link.host}${line}`, { headers: { cookie, origin: link.origin } }),
+        new WebSocket(`ws://${signInLink.host}${line}`, { headers: { cookie, origin: signInLink.origin } }),
         call,
       );
-    const response = await fetch(new URL(line, link), {
-      headers: { cookie, origin: link.origin, connection: 'close' },
+    const response = await fetch(new URL(line, signInLink), {
+      headers: { cookie, origin: signInLink.origin, connection: 'close' },
       ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),
     });
     const isJson = response.headers.get('content-type')?.includes('json') === true;

@@ -38,14 +38,14 @@ async function upDefaults(checkout: string): Promise<string[]> {
 
 /** A variable is public if the manual names it, and a program or a Compose file uses it. */
 function findPublicVariables(checkout: string): string[] {
-  const namesIn = (folder: string, filePattern: RegExp, recursive = true): string[] =>
+  const findVariablesIn = (folder: string, filePattern: RegExp, recursive = true): string[] =>
     readdirSync(join(checkout, folder), { recursive, encoding: 'utf8' })
       .filter((file) => filePattern.test(file))
       .flatMap(
         (file) => readFileSync(join(checkout, folder, file), 'latin1').match(/\b(KUBELAB|OTEL)_\w+/g) ?? [],
       );
-  const used = new Set([...namesIn('dist', /\.[cm]js$/), ...namesIn('.', /^kubelab$|\.yml$/, false)]);
-  return [...new Set(namesIn('docs', /\.md$/))].filter((name) => used.has(name)).sort();
+  const used = new Set([...findVariablesIn('dist', /\.[cm]js$/), ...findVariablesIn('.', /^kubelab$|\.yml$/, false)]);
+  return [...new Set(findVariablesIn('docs', /\.md$/))].filter((name) => used.has(name)).sort();
 }
 
 interface ComposeFile {

@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
 import type { Kubectl } from '../kubectl.js';
 import { until } from '../run.js';
-import { observe, peerArgs } from './peer.js';
+import { observeFault, peerArgs } from './peer.js';
 import { type ContractRow, commandOf, isNodeFault } from './table.js';
 
 export interface FaultCluster {
@@ -114,7 +114,7 @@ export async function checkRow(
   });
   let id = '';
   let injectedAtMs = 0;
-  const [directView, proxied] = await observe(row, {
+  const [directView, proxied] = await observeFault(row, {
     clientCommand: [
       kubectl.path,
       `--kubeconfig=${kubeconfig}`,
@@ -157,8 +157,8 @@ async function readStateFromApi(
 ): Promise<ContractRow['api']> {
   const nodeObject: Node = JSON.parse(await kubectl('get', 'node', node, '-o', 'json'));
   const readyCondition = nodeObject.status?.conditions?.find(({ type }) => type === 'Ready');
-  const noticedMs = Date.parse(readyCondition?.lastTransitionTime ?? '') - injectedAtMs;
-  if (readyCondition?.status !== 'True') return noticedMs > heartbeatTimeoutMsMin ? 'nodeLost' : 'nodeDown';
+  const detectionMs = Date.parse(readyCondition?.lastTransitionTime ?? '') - injectedAtMs;
+  if (readyCondition?.status !== 'True') return detectionMs > heartbeatTimeoutMsMin ? 'nodeLost' : 'nodeDown';
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', pod, '-o', 'json'));
   const [container] = status?.containerStatuses ?? [];
   if (container?.restartCount === 1 && container.lastState?.terminated?.exitCode === 137) return 'restarted';

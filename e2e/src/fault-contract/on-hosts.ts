@@ -3,10 +3,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mustRun } from '../run.js';
-import { observe, peerArgs, startPeer } from './peer.js';
+import { observeFault, peerArgs, startPeer } from './peer.js';
 import type { ContractRow, HostFailure, PeerView } from './table.js';
 
-const nets = { client: '192.0.2', server: '198.51.100' };
+const subnets = { client: '192.0.2', server: '198.51.100' };
 const nftRuleCommand = (rule: string) =>
   `nft 'table ip fault { chain c { type filter hook forward priority 0; ${rule}; }; }'`;
 
@@ -15,7 +15,7 @@ const routerCommands: Readonly<Record<NonNullable<HostFailure['router']>, string
   dropsReplies: nftRuleCommand('iifname server drop'),
   dropsSome: nftRuleCommand('numgen random mod 50 == 0 drop'),
   resets: nftRuleCommand('tcp flags & psh != 0 reject with tcp reset'),
-  hasNoRoute: `ip route add unreachable ${nets.server}.2`,
+  hasNoRoute: `ip route add unreachable ${subnets.server}.2`,
 };
 
 const netnsFlag = ({ pid }: ChildProcess) => `--net=/proc/${pid}/ns/net`;
@@ -35,15 +35,15 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
    * Connects a new host to the router, and returns the command that runs the test client or server on that
    * host.
    */
-  const attachHost = async (router: ChildProcess, side: keyof typeof nets) => {
+  const attachHost = async (router: ChildProcess, side: keyof typeof subnets) => {
     const host = await createHost();
     await shell(
       router,
-      `ip link add name ${side} up type veth peer name eth0 netns ${host.pid}; ip addr add ${nets[side]}.1/24 dev ${side}`,
+      `ip link add name ${side} up type veth peer name eth0 netns ${host.pid}; ip addr add ${subnets[side]}.1/24 dev ${side}`,
     );
     await shell(
       host,
-      `ip link set eth0 up; ip addr add ${nets[side]}.2/24 dev eth0; ip route add default via ${nets[side]}.1 onlink dev eth0`,
+      `ip link set eth0 up; ip addr add ${subnets[side]}.2/24 dev eth0; ip route add default via ${subnets[side]}.1 onlink dev eth0`,
     );
     return ['nsenter', netnsFlag(host), process.execPath, ...peerArgs, side];
   };
@@ -53,8 +53,8 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     const server = await startProcess(...(await attachHost(router, 'server')));
     const { router: routerAction, server: signal, reboots } = row.onHosts;
     const route = () => shell(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
-    const [view] = await observe(row, {
-      clientCommand: [...(await attachHost(router, 'client')), `${nets.server}.2`],
+    const [view] = await observeFault(row, {
+      clientCommand: [...(await attachHost(router, 'client')), `${subnets.server}.2`],
       inject: async () => {
         if (reboots) await route();
         if (signal !== undefined) server.kill(signal);

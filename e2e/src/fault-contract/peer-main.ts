@@ -17,7 +17,7 @@ const lifetimeMs = 900_000;
  * How long the client observes a fault. Long enough for an idle connection to time out, which happens after
  * ten keepalive probes, one second apart.
  */
-const observeMs = 16_000;
+const observationMs = 16_000;
 /**
  * How long the client waits for a connection to recover. Longer than Linux's longest retransmission timeout.
  */
@@ -49,10 +49,10 @@ class Connection {
 const print = (value: unknown) => process.stdout.write(`${JSON.stringify(value)}\n`);
 
 /** With a marker file, a restarted server does not listen, like a database that is still recovering. */
-function server([marker]: string[]): void {
+function server([markerFile]: string[]): void {
   createHttpServer((_request, response) => response.end()).listen(probePort);
-  if (marker !== undefined && existsSync(marker)) return;
-  if (marker !== undefined) writeFileSync(marker, '');
+  if (markerFile !== undefined && existsSync(markerFile)) return;
+  if (markerFile !== undefined) writeFileSync(markerFile, '');
   const udp = createSocket('udp4', (data, from) => udp.send(data, from.port, from.address)).bind(port);
   createServer((socket) => socket.on('error', () => socket.destroy()).pipe(socket)).listen(port, () =>
     print('ready'),
@@ -88,10 +88,10 @@ async function runClient(hosts: string[]): Promise<void> {
   print('ready');
   await once(input, 'line');
   const observe = async ({ host, busy, idle }: (typeof connectionPairs)[number]) => {
-    await sleep(observeMs / 4);
+    await sleep(observationMs / 4);
     busy.replies = 0;
     const newConnection = new Connection(host);
-    await sleep((observeMs * 3) / 4);
+    await sleep((observationMs * 3) / 4);
     const stalledState = newConnection.socket.connecting ? 'silent' : 'accepted';
     return {
       fresh: newConnection.state === 'hangs' ? stalledState : newConnection.state,

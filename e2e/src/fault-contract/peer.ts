@@ -35,7 +35,7 @@ interface Experiment {
  * Starts the client, injects and heals the fault, and returns the client's observations for each server
  * address.
  */
-export async function observe(
+export async function observeFault(
   { peer }: ContractRow,
   { clientCommand, inject, heal }: Experiment,
 ): Promise<PeerView[]> {

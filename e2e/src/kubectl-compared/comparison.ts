@@ -6,7 +6,7 @@ import { sleep, until } from '../run.js';
 import { ResettableCluster } from './bench.js';
 import { type Case, type Step, wordsOf } from './contract.js';
 import { describedObjects } from './described-objects.js';
-import { knownDifferences, maskedObjects, maskedOutput } from './masks.js';
+import { knownDifferences, maskObjects, maskOutput } from './masks.js';
 import { runningObjects, staticObjects } from './objects.js';
 
 interface RunningCommand {
@@ -33,13 +33,13 @@ const quietMs = 700;
  * changed objects. Cases must run one at a time.
  */
 export class Comparison {
-  readonly #kubectl: string;
+  readonly #kubectlPath: string;
   #staticCluster: Promise<ResettableCluster> | undefined;
   #describeCluster: Promise<ResettableCluster> | undefined;
   #kubeletCluster: Promise<ResettableCluster> | undefined;
 
   constructor(kubectl: string) {
-    this.#kubectl = kubectl;
+    this.#kubectlPath = kubectl;
   }
 
   async run({ name, steps }: Case): Promise<Outcome> {
@@ -58,7 +58,7 @@ export class Comparison {
         );
         if (isUpgrade) Object.assign(metadata, { managedFields: [], generation: 0 });
       }
-      return `${isUpgrade ? '' : outputs.join('')}changes: ${maskedObjects(goJson(changes, ' '))}`;
+      return `${isUpgrade ? '' : outputs.join('')}changes: ${maskObjects(goJson(changes, ' '))}`;
     };
     const actual = await runSteps(steps);
     if (/the built-in kubectl refuses .*\nexit: [12]\nchanges: \{\}$/.test(actual))
@@ -103,7 +103,7 @@ export class Comparison {
       : command.code);
     const { stdout, stderr } = command.output;
     command.stop();
-    return `stdout:\n${maskedOutput(line, stdout)}\nstderr:\n${maskedOutput(line, stderr).trimEnd()}\nexit: ${code}\n`;
+    return `stdout:\n${maskOutput(line, stdout)}\nstderr:\n${maskOutput(line, stderr).trimEnd()}\nexit: ${code}\n`;
   }
 
   #startStockKubectl({ cluster, directory }: ResettableCluster, line: string, input: string): RunningCommand {
@@ -117,7 +117,7 @@ export class Comparison {
       // A short run needs less CPU time without the garbage collector.
       GOGC: 'off',
     };
-    const child = spawn(this.#kubectl, wordsOf(line), { cwd: directory, env, timeout: commandMsMax });
+    const child = spawn(this.#kubectlPath, wordsOf(line), { cwd: directory, env, timeout: commandMsMax });
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const)
       child[name].setEncoding('utf8').on('data', (text: string) => {

@@ -196,7 +196,7 @@ function flagVariants(title: string, flag: string): string[] {
   return testValues.split(' ').map((value) => `--${name}=${value}`);
 }
 
-function lineOf(title: string, flags: readonly string[]): string {
+function buildCommandLine(title: string, flags: readonly string[]): string {
   const [, subject] = verbArguments.find(([verb]) => verb.test(title)) ?? [];
   if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
   const hasFlag = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
@@ -228,7 +228,7 @@ export function generateFlagCases(): Case[] {
           .map((second) => [first, second]),
       ),
     );
-    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => lineOf(title, chosenFlags));
+    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => buildCommandLine(title, chosenFlags));
   });
   return [...new Set(lines)].map(parseCase);
 }

@@ -52,9 +52,9 @@ export const knownDifferences: readonly RegExp[] = [
 const applyMasks = (masks: readonly Mask[], text: string) =>
   masks.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), text);
 
-export const maskedObjects = (text: string): string => applyMasks(randomValueMasks, text);
+export const maskObjects = (text: string): string => applyMasks(randomValueMasks, text);
 
-export function maskedOutput(commandLine: string, output: string): string {
+export function maskOutput(commandLine: string, output: string): string {
   const text = applyMasks(
     [...randomValueMasks, ...wordingMasks],
     commandLine.startsWith('top') ? output.replace(/\b\d+(m|Mi|%) */g, 'N ') : output,

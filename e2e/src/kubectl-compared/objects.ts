@@ -1,11 +1,11 @@
 /** The objects and files with which each comparison of the built-in and the stock kubectl begins. */
 
-const meta = (name: string, extraMetadata = '') =>
+const metadataYaml = (name: string, extraMetadata = '') =>
   `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${extraMetadata} }`;
 export const objectYaml = (type: string, name: string, fields = '', extraMetadata = '') =>
-  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, extraMetadata)}, ${fields} }`;
+  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${metadataYaml(name, extraMetadata)}, ${fields} }`;
 /** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
-const owner = (kind: string, name: string) =>
+const ownedBy = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
 const containersYaml = (image = 'old') =>
   `containers: [{ name: app, image: ${image}, ports: [{ containerPort: 80 }], env: [{ name: A, value: a }] }, { name: side, image: side }]`;
@@ -25,7 +25,7 @@ const revision = (image: string, index: number) =>
     'apps/v1 ReplicaSet',
     `web-${index + 1}`,
     `spec: { ${workload('web', image)} }`,
-    `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
+    `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${ownedBy('Deployment', 'web')}`,
   );
 const makePod = (name: string, spec: string, extraMetadata = '') =>
   objectYaml('v1 Pod', name, `spec: { ${containersYaml()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
@@ -38,7 +38,7 @@ const makeEvent = (name: string, type: string, day: number, namespace = 'default
     `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
     `namespace: ${namespace}`,
   );
-const job = `template: { spec: { restartPolicy: Never, ${containersYaml()} } }`;
+const jobSpec = `template: { spec: { restartPolicy: Never, ${containersYaml()} } }`;
 const widget = (name: string, spec: unknown) =>
   objectYaml('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
 const rbac = 'rbac.authorization.k8s.io/v1';
@@ -55,12 +55,12 @@ export const sample = {
   n: 7,
 };
 
-const long = 'some words that go on '.repeat(7);
+const longText = 'some words that go on '.repeat(7);
 const trickyYamlStrings = [
   ...'yes|~||1e3|0x1f|1:30|2020-01-02|a: b|a #b|- a|*|it\'s|"q"| a|a |a\nb|a\n|a\n\n| a\nb|a \nb|a\tb|é€|😀|<&>|-|--x|1.2.3'.split(
     '|',
   ),
-  ...[`${long}end`, `{${long}`, `\t${long}`],
+  ...[`${longText}end`, `{${longText}`, `\t${longText}`],
 ];
 
 export const widgetDefinition = `{ apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
@@ -104,12 +104,12 @@ export const staticObjects = [
   ...['first', 'second', 'old'].map(revision),
   objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
   objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
-  objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${job} } } }`),
-  objectYaml('batch/v1 Job', 'web', `spec: { ${job} }`),
+  objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${jobSpec} } } }`),
+  objectYaml('batch/v1 Job', 'web', `spec: { ${jobSpec} }`),
   makePod('web', 'nodeName: db'),
   makePod('web', 'nodeName: db', 'namespace: other'),
   makePod('db', `${evictableSpec}, volumes: [{ name: v, emptyDir: {} }]`),
-  makePod('agent', evictableSpec, owner('DaemonSet', 'agent')),
+  makePod('agent', evictableSpec, ownedBy('DaemonSet', 'agent')),
   objectYaml('v1 Service', 'front', 'spec: { selector: { app: web }, ports: [{ port: 80 }] }'),
   objectYaml(
     'networking.k8s.io/v1 Ingress',
@@ -153,35 +153,35 @@ export const runningObjects = [
   objectYaml('v1 Pod', 'db', loggingPodSpec('exec sleep 7200')),
 ];
 
-const joined = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
-const manifest = (name: string) => objectYaml('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
-const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${meta(name)}\n`;
+const joinDocuments = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
+const makeUpdatedDeployment = (name: string) => objectYaml('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
+const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${metadataYaml(name)}\n`;
 
 export const fixtureFiles: Readonly<Record<string, string>> = {
-  'two.yaml': joined(manifest('web'), manifest('db')),
-  'one.yaml': joined(manifest('web')),
-  'new.yaml': joined(manifest('new'), objectYaml('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),
-  'relabelled.yaml': joined(manifest('db').replace('app: db', 'app: web')),
-  'placed.yaml': joined(objectYaml('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"')),
-  'invalid.yaml': joined(
-    manifest('web').replace('spec: {', 'spec: { replicas: -1,'),
+  'two.yaml': joinDocuments(makeUpdatedDeployment('web'), makeUpdatedDeployment('db')),
+  'one.yaml': joinDocuments(makeUpdatedDeployment('web')),
+  'new.yaml': joinDocuments(makeUpdatedDeployment('new'), objectYaml('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),
+  'relabelled.yaml': joinDocuments(makeUpdatedDeployment('db').replace('app: db', 'app: web')),
+  'placed.yaml': joinDocuments(objectYaml('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"')),
+  'invalid.yaml': joinDocuments(
+    makeUpdatedDeployment('web').replace('spec: {', 'spec: { replicas: -1,'),
     objectYaml('v1 ConfigMap', 'new', 'odd: 1'),
   ),
   'marks.yaml': `${configMapWithBom('new')}---\n${configMapWithBom('web')}`,
-  'folder/new.yml': joined(objectYaml('v1 ConfigMap', 'new')),
-  'tree/inner/one.yaml': joined(manifest('web')),
-  'secret.yaml': joined(objectYaml('v1 Secret', 'web', 'stringData: { KEY: new, MORE: x }')),
+  'folder/new.yml': joinDocuments(objectYaml('v1 ConfigMap', 'new')),
+  'tree/inner/one.yaml': joinDocuments(makeUpdatedDeployment('web')),
+  'secret.yaml': joinDocuments(objectYaml('v1 Secret', 'web', 'stringData: { KEY: new, MORE: x }')),
   'patch.yaml': 'spec: { replicas: 4 }',
   'template.txt': '{{.kind}}\n',
   'settings.env': '\ufeffA=1\r\n# a comment\n\n  B="x y"=z\n',
   'base/kustomization.yaml': 'resources: [two.yaml]\nimages: [{ name: side, newTag: "2" }]\n',
-  'base/two.yaml': joined(manifest('web'), manifest('db')),
-  'overlay/more.yaml': joined(
+  'base/two.yaml': joinDocuments(makeUpdatedDeployment('web'), makeUpdatedDeployment('db')),
+  'overlay/more.yaml': joinDocuments(
     objectYaml('v1 Service', 'front', 'spec: { ports: [{ port: 80 }] }'),
-    objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "@daily", jobTemplate: { spec: { ${job} } } }`),
+    objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "@daily", jobTemplate: { spec: { ${jobSpec} } } }`),
     makePod('web', 'volumes: [{ name: a, configMap: { name: a } }, { name: b, secret: { secretName: b } }]'),
   ),
-  'overlay/patch.yaml': joined(
+  'overlay/patch.yaml': joinDocuments(
     objectYaml(
       'apps/v1 Deployment',
       'web',

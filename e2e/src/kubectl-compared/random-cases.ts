@@ -18,10 +18,10 @@ function createPickers(random: Random) {
   };
 }
 
-function manifests(random: Random, hasNulls: boolean) {
+function randomManifests(random: Random, hasNulls: boolean) {
   const { pick, some } = createPickers(random);
   const maybe = <T>(value: T) => pick(value, value, value, undefined, hasNulls ? null : undefined);
-  const map = () => maybe({ a: maybe(pick('1', '2')), b: maybe('3') });
+  const pickMap = () => maybe({ a: maybe(pick('1', '2')), b: maybe('3') });
   const pickResources = () => maybe({ cpu: maybe(pick<unknown>(0.5, '1')), memory: maybe('1Gi') });
   const makeContainer = (name: string) => ({
     name,
@@ -33,15 +33,15 @@ function manifests(random: Random, hasNulls: boolean) {
   const volume = (name: string) => ({ name, ...pick<object>({ emptyDir: {} }, { configMap: { name } }) });
   const metadata = {
     name: 'new',
-    labels: map(),
-    annotations: map(),
+    labels: pickMap(),
+    annotations: pickMap(),
     finalizers: maybe(some('a.b/c', 'a.b/d')),
   };
   const labels = { app: 'new' };
   const podSpec = {
     containers: ['app', ...some('b', 'c')].map(makeContainer),
     volumes: maybe(some('v', 'w').map(volume)),
-    nodeSelector: map(),
+    nodeSelector: pickMap(),
   };
   const strategy = maybe({ type: pick('Recreate', 'RollingUpdate') });
   const ports = [80, ...some(81, 82)].map((port) => ({
@@ -61,25 +61,25 @@ function manifests(random: Random, hasNulls: boolean) {
         template: { metadata: { labels }, spec: podSpec },
       },
     },
-    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: map(), ports } },
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: pickMap(), ports } },
     { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard: pickResources() } },
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: map() },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: pickMap() },
     {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata,
-      spec: { selector: { matchLabels: map() } },
+      spec: { selector: { matchLabels: pickMap() } },
     },
     {
       apiVersion: 'example.com/v1',
       kind: 'Widget',
       metadata,
-      spec: maybe({ map: map(), list: maybe(some({ a: 1 }, { a: 2 })) }),
+      spec: maybe({ map: pickMap(), list: maybe(some({ a: 1 }, { a: 2 })) }),
     },
   ];
 }
 
-const interferences = [
+const conflictingCommands = [
   'patch configmap new -p {"data":{"a":"9","z":"9"}}',
   'set env deploy/new A=9 Z=9',
   'scale deploy/new --replicas=9',
@@ -95,22 +95,22 @@ export function generateApplyCase(random: Random, caseNumber: number): Case {
   const { pick } = createPickers(random);
   const makeApplyStep = (client?: Step['client']): Step => ({
     line: 'apply -f -',
-    input: manifests(random, client !== 'released')
+    input: randomManifests(random, client !== 'released')
       .map((manifest) => JSON.stringify(manifest))
       .join('\n'),
     client,
   });
   const name = `apply in turns ${caseNumber}`;
   if (caseNumber % 3 === 0) return { name, steps: [makeApplyStep('released'), makeApplyStep()] };
-  const interfere = () => ({ line: pick(...interferences) ?? '' });
+  const pickConflictStep = () => ({ line: pick(...conflictingCommands) ?? '' });
   const finalApply = makeApplyStep();
   return {
     name,
     steps: [
       makeApplyStep(pick('kubectl', undefined)),
-      interfere(),
+      pickConflictStep(),
       makeApplyStep(pick('kubectl', undefined)),
-      interfere(),
+      pickConflictStep(),
       finalApply,
       finalApply,
     ],
@@ -160,7 +160,7 @@ function templateFails(text: string): boolean {
  * kubectl stops at the first error. All valid templates are therefore joined into one command, and up to four
  * invalid templates each get a separate command.
  */
-export function jsonPathCase(random: Random, caseNumber: number): Case {
+export function generateJsonPathCase(random: Random, caseNumber: number): Case {
   const templates = Array.from({ length: 100 }, () => template(random));
   const commands = [templates.filter((text) => !templateFails(text)).join('{"\\n"}'), ...templates.filter(templateFails).slice(0, 4)];
   const steps = commands.map((text) => ({

@@ -31,7 +31,7 @@ export const configSamples: readonly Sample[] = [
     kind: 'v1 ConfigMap',
     body: `{metadata: {generateName: generated-, labels: {a: b}, annotations: {a: b}, finalizers: [a.io/b],
       ownerReferences: [{apiVersion: a.io/v1, kind: Thing, name: a, uid: a, controller: true}]}}`,
-    only: ['metadata'],
+    onlyPaths: ['metadata'],
     extraValues: {
       apiVersion: [undefined, '', 'v2'],
       kind: [undefined, '', 'Other'],
@@ -40,7 +40,7 @@ export const configSamples: readonly Sample[] = [
     },
     createOnly: true,
   },
-  { kind: 'v1 ConfigMap', body: '{}', only: ['metadata'] },
+  { kind: 'v1 ConfigMap', body: '{}', onlyPaths: ['metadata'] },
   {
     kind: 'v1 ConfigMap',
     body: '{data: {a: b}, binaryData: {c: YQ==}, immutable: true}',
@@ -54,13 +54,13 @@ export const configSamples: readonly Sample[] = [
   {
     kind: 'v1 Secret',
     body: '{type: kubernetes.io/dockerconfigjson, data: {.dockerconfigjson: e30=}}',
-    only: ['data'],
+    onlyPaths: ['data'],
   },
-  { kind: 'v1 Secret', body: '{type: kubernetes.io/ssh-auth, data: {ssh-privatekey: YQ==}}', only: ['data'] },
+  { kind: 'v1 Secret', body: '{type: kubernetes.io/ssh-auth, data: {ssh-privatekey: YQ==}}', onlyPaths: ['data'] },
   {
     kind: 'v1 Secret',
     body: '{type: kubernetes.io/tls, data: {tls.crt: YQ==, tls.key: YQ==}}',
-    only: ['data'],
+    onlyPaths: ['data'],
   },
   {
     kind: 'v1 ServiceAccount',

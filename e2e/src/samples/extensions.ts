@@ -8,7 +8,7 @@ const admissionApiVersion = 'admissionregistration.k8s.io/v1';
 /** No request matches this rule, so no webhook is called. */
 const rule =
   'apiGroups: [fields.invalid], apiVersions: [v1], resources: [things], operations: [CREATE], scope: Cluster';
-const matching = 'matchPolicy: Exact, namespaceSelector: {matchLabels: {a: b}}, objectSelector: {}';
+const matchFields = 'matchPolicy: Exact, namespaceSelector: {matchLabels: {a: b}}, objectSelector: {}';
 const matchConditions = "matchConditions: [{name: a, expression: 'true'}]";
 const webhook =
   'name: a.b.c, admissionReviewVersions: [v1], sideEffects: None, failurePolicy: Ignore, timeoutSeconds: 1';
@@ -16,7 +16,7 @@ const webhook =
 export const admissionSamples: readonly Sample[] = [
   {
     kind: `${admissionApiVersion} ValidatingWebhookConfiguration`,
-    body: `{webhooks: [{${webhook}, rules: [{${rule}}], ${matching}, ${matchConditions},
+    body: `{webhooks: [{${webhook}, rules: [{${rule}}], ${matchFields}, ${matchConditions},
       clientConfig: {service: {namespace: a, name: a, path: /a, port: 443}}}]}`,
     extraValues: {
       'webhooks.0.sideEffects': ['Some'],
@@ -39,7 +39,7 @@ export const admissionSamples: readonly Sample[] = [
   {
     kind: `${admissionApiVersion} ValidatingAdmissionPolicy`,
     body: `{spec: {failurePolicy: Ignore, paramKind: {apiVersion: a.io/v1, kind: Thing}, ${matchConditions},
-        matchConstraints: {${matching}, resourceRules: [{${rule}, resourceNames: [a]}]}, variables: [{name: a, expression: '1'}],
+        matchConstraints: {${matchFields}, resourceRules: [{${rule}, resourceNames: [a]}]}, variables: [{name: a, expression: '1'}],
         validations: [{expression: 'true', message: a, messageExpression: '"a"', reason: Invalid}],
         auditAnnotations: [{key: a, valueExpression: '"a"'}]},
       status: {conditions: ${conditions}, typeChecking: {expressionWarnings: [{fieldRef: spec, warning: a}]}}}`,
@@ -98,21 +98,21 @@ export const serverSamples: readonly Sample[] = [
 
 const resourceApiVersion = 'resource.k8s.io/v1';
 const selectors = "selectors: [{cel: {expression: 'true'}}]";
-const opaque = 'opaque: {driver: a.io, parameters: {a: b}}';
+const opaqueConfig = 'opaque: {driver: a.io, parameters: {a: b}}';
 const deviceFields = 'driver: a.io, pool: a, device: a';
 
 const slice = `{spec: {driver: a.io, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1},
   devices: [{name: a, attributes: {a: {string: a}, b: {version: 1.0.0}}, capacity: {c: {value: 1}}}]}}`;
 
 export const deviceSamples: readonly Sample[] = [
-  { kind: `${resourceApiVersion} DeviceClass`, body: `{spec: {${selectors}, config: [{${opaque}}]}}` },
+  { kind: `${resourceApiVersion} DeviceClass`, body: `{spec: {${selectors}, config: [{${opaqueConfig}}]}}` },
   {
     kind: `${resourceApiVersion} ResourceClaim`,
     body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, allocationMode: ExactCount, count: 1}},
           {name: b, firstAvailable: [{name: c, deviceClassName: a, allocationMode: All}]}],
-        constraints: [{requests: [a], matchAttribute: a.io/b}], config: [{requests: [b/c], ${opaque}}]}},
+        constraints: [{requests: [a], matchAttribute: a.io/b}], config: [{requests: [b/c], ${opaqueConfig}}]}},
       status: {allocation: {nodeSelector: ${nodeSelector},
-          devices: {results: [{request: a, ${deviceFields}}], config: [{source: FromClass, ${opaque}}]}},
+          devices: {results: [{request: a, ${deviceFields}}], config: [{source: FromClass, ${opaqueConfig}}]}},
         reservedFor: [{resource: pods, name: a, uid: a}],
         devices: [{${deviceFields}, networkData: {interfaceName: a, ips: [10.0.0.1/8], hardwareAddress: a}}]}}`,
   },
@@ -123,7 +123,7 @@ export const deviceSamples: readonly Sample[] = [
   {
     kind: `${resourceApiVersion} ResourceClaim`,
     body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, ${selectors}}}]}}}`,
-    only: ['spec.devices.requests.0.exactly.selectors'],
+    onlyPaths: ['spec.devices.requests.0.exactly.selectors'],
     createOnly: true,
   },
   { kind: `${resourceApiVersion} ResourceSlice`, body: slice, createOnly: true },
@@ -132,6 +132,6 @@ export const deviceSamples: readonly Sample[] = [
   {
     kind: `${resourceApiVersion} ResourceSlice`,
     body: slice,
-    only: ['spec.driver', 'spec.nodeName', 'spec.pool', 'spec.devices.0.attributes'],
+    onlyPaths: ['spec.driver', 'spec.nodeName', 'spec.pool', 'spec.devices.0.attributes'],
   },
 ];

@@ -26,7 +26,7 @@ export const sampleGroups: Readonly<Record<string, readonly Sample[]>> = {
   devices: deviceSamples,
 };
 
-export { inertPod } from './parts.js';
+export { inertPodFields } from './parts.js';
 export { type Sample, type Subject, subjectOf } from './sample.js';
 export {
   appSamples,
@@ -46,7 +46,7 @@ export {
 export function validObject(kind: string, namespace: string): Record<string, unknown> {
   const sample = Object.values(sampleGroups)
     .flat()
-    .find((sample) => sample.kind === kind && sample.only === undefined);
+    .find((sample) => sample.kind === kind && sample.onlyPaths === undefined);
   if (sample === undefined) throw new Error(`there is no sample of ${kind}`);
   const { metadata: _metadata, status: _status, ...object } = subjectOf(sample, namespace, 0).object;
   return object;

@@ -35,10 +35,10 @@ export const serviceSamples: readonly Sample[] = [
   {
     kind: 'v1 Service',
     body: '{spec: {type: NodePort, ports: [{port: 80, nodePort: 30045}]}}',
-    only: ['spec'],
+    onlyPaths: ['spec'],
   },
-  { kind: 'v1 Service', body: '{spec: {type: ExternalName, externalName: a.b}}', only: ['spec'] },
-  { kind: 'v1 Service', body: '{spec: {clusterIP: None, clusterIPs: [None]}}', only: ['spec'] },
+  { kind: 'v1 Service', body: '{spec: {type: ExternalName, externalName: a.b}}', onlyPaths: ['spec'] },
+  { kind: 'v1 Service', body: '{spec: {clusterIP: None, clusterIPs: [None]}}', onlyPaths: ['spec'] },
 ];
 
 export const networkSamples: readonly Sample[] = [
@@ -60,13 +60,13 @@ export const networkSamples: readonly Sample[] = [
   {
     kind: 'discovery.k8s.io/v1 EndpointSlice',
     body: '{addressType: FQDN, endpoints: [{addresses: [a.b]}]}',
-    only: ['endpoints.0.addresses'],
+    onlyPaths: ['endpoints.0.addresses'],
   },
   {
     kind: 'discovery.k8s.io/v1 EndpointSlice',
     body: "{addressType: IPv6, endpoints: [{addresses: ['fd00::1']}]}",
     createOnly: true,
-    only: ['endpoints.0.addresses', 'endpoints.0.deprecatedTopology'],
+    onlyPaths: ['endpoints.0.addresses', 'endpoints.0.deprecatedTopology'],
   },
   {
     kind: 'networking.k8s.io/v1 Ingress',

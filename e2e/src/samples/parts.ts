@@ -9,5 +9,5 @@ export const conditions = `[{type: Ready, status: 'True', reason: Good, message:
 /**
  * Pod spec fields that keep a pod unchanged: no scheduler binds it, and admission plugins add nothing to it.
  */
-export const inertPod = `schedulerName: none, automountServiceAccountToken: false, tolerations: [{operator: Exists}]`;
+export const inertPodFields = `schedulerName: none, automountServiceAccountToken: false, tolerations: [{operator: Exists}]`;
 export const containers = 'containers: [{name: c, image: "i:1"}]';

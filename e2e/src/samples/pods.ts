@@ -1,22 +1,22 @@
 // Valid pods. Validation tests mutate their fields one at a time (see sample.ts).
 
-import { conditions, containers, inertPod, selector, timestamp } from './parts.js';
+import { conditions, containers, inertPodFields, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
 
-/** A pod with these fields in its spec, where only the paths in `only` are mutated. */
-export function podSample(spec: string, only: readonly string[], overrides: Partial<Sample> = {}): Sample {
-  const body = `{spec: {${inertPod}, ${spec}}}`;
-  return { kind: 'v1 Pod', body, only: only.map((path) => `spec.${path}`), createOnly: true, ...overrides };
+/** A pod with these fields in its spec, where only the paths in `onlyPaths` are mutated. */
+export function podSample(spec: string, onlyPaths: readonly string[], overrides: Partial<Sample> = {}): Sample {
+  const body = `{spec: {${inertPodFields}, ${spec}}}`;
+  return { kind: 'v1 Pod', body, onlyPaths: onlyPaths.map((path) => `spec.${path}`), createOnly: true, ...overrides };
 }
 
 /** A pod whose container has these fields. All paths are relative to the container. */
-function containerSample(fields: string, only: readonly string[], extraValues: Sample['extraValues'] = {}): Sample {
+function containerSample(fields: string, onlyPaths: readonly string[], extraValues: Sample['extraValues'] = {}): Sample {
   const entries = Object.entries(extraValues).map(([path, values]) => [`spec.containers.0.${path}`, values]);
   return podSample(
     `containers: [{name: c, image: 'i:1', ${fields}}], resourceClaims: [{name: gpu, resourceClaimName: gpu}],
      volumes: [{name: v, emptyDir: {}}, {name: w, persistentVolumeClaim: {claimName: w}}]`,
-    only.map((path) => `containers.0.${path}`),
-    { extraValues: Object.fromEntries(entries), unordered: only.includes('resources') },
+    onlyPaths.map((path) => `containers.0.${path}`),
+    { extraValues: Object.fromEntries(entries), unordered: onlyPaths.includes('resources') },
   );
 }
 
@@ -198,13 +198,13 @@ export const podSamples: readonly Sample[] = [
   ),
   {
     kind: 'v1 Pod',
-    body: `{metadata: {labels: {e: f, g: h}}, spec: {${inertPod}, ${containers}, affinity: {
+    body: `{metadata: {labels: {e: f, g: h}}, spec: {${inertPodFields}, ${containers}, affinity: {
         podAffinity: {${required}: [{topologyKey: a, labelSelector: ${selector}, namespaces: [a],
           namespaceSelector: {matchLabels: {a: b}}, matchLabelKeys: [e], mismatchLabelKeys: [g]}]},
         podAntiAffinity: {${preferred}: [{weight: 1, podAffinityTerm: {topologyKey: a, labelSelector: {}}}]}},
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: a, whenUnsatisfiable: DoNotSchedule, minDomains: 1,
         labelSelector: {matchLabels: {a: b}}, nodeAffinityPolicy: Honor, nodeTaintsPolicy: Ignore, matchLabelKeys: [e]}]}}`,
-    only: ['spec.affinity', 'spec.topologySpreadConstraints'],
+    onlyPaths: ['spec.affinity', 'spec.topologySpreadConstraints'],
     extraValues: {
       [`spec.affinity.podAffinity.${required}.0.matchLabelKeys`]: [['a'], ['g']],
       'spec.topologySpreadConstraints.0.matchLabelKeys': [['a']],
@@ -214,12 +214,12 @@ export const podSamples: readonly Sample[] = [
   },
   {
     kind: 'v1 Pod',
-    body: `{spec: {${inertPod}, ${containers}, resourceClaims: [{name: a, resourceClaimName: a}]},
+    body: `{spec: {${inertPodFields}, ${containers}, resourceClaims: [{name: a, resourceClaimName: a}]},
       status: {phase: Running, qosClass: BestEffort, conditions: ${conditions}, podIP: 10.0.0.1, podIPs: [{ip: 10.0.0.1}, {ip: 'fd00::1'}],
         hostIP: 10.0.0.2, hostIPs: [{ip: 10.0.0.2}], nominatedNodeName: a, resourceClaimStatuses: [{name: a, resourceClaimName: a}],
         containerStatuses: [{name: c, image: i, imageID: i, ready: true, restartCount: 1, state: {running: {startedAt: ${timestamp}}},
           lastState: {terminated: {exitCode: 1}}, user: {linux: {uid: 1, gid: 1, supplementalGroups: [1]}}}]}}`,
-    only: ['status'],
+    onlyPaths: ['status'],
   },
   {
     kind: 'v1 PodTemplate',

@@ -10,7 +10,7 @@ export interface Sample {
   /** YAML without apiVersion and kind. The `status` field, if any, is sent to the status subresource. */
   readonly body: string;
   /** Only these fields and their descendants are mutated. Default: all. */
-  readonly only?: readonly string[];
+  readonly onlyPaths?: readonly string[];
   /** The fields below these paths are not mutated, because another sample covers them. */
   readonly skip?: readonly string[];
   /** These paths are never mutated. */

@@ -4,7 +4,7 @@ import { conditions, containers, nodeSelector, selector } from './parts.js';
 import { podSample } from './pods.js';
 import type { Sample } from './sample.js';
 
-const items = 'items: [{key: a, path: a, mode: 256}]';
+const itemsField = 'items: [{key: a, path: a, mode: 256}]';
 const pvcFields = 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}';
 const volume = 'accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}';
 const secret = '{name: a, namespace: b}';
@@ -35,12 +35,12 @@ const sharedSources = [
 const podSources = [
   'emptyDir: {medium: Memory, sizeLimit: 1Gi}',
   'gitRepo: {repository: a, directory: a}',
-  `secret: {secretName: a, defaultMode: 256, ${items}}`,
-  `configMap: {name: a, defaultMode: 256, ${items}}`,
+  `secret: {secretName: a, defaultMode: 256, ${itemsField}}`,
+  `configMap: {name: a, defaultMode: 256, ${itemsField}}`,
   'persistentVolumeClaim: {claimName: a}',
   `downwardAPI: {defaultMode: 256, items: [{path: a, mode: 256, fieldRef: {fieldPath: metadata.labels}},
     {path: b, resourceFieldRef: {containerName: c, resource: limits.memory}}]}`,
-  `projected: {defaultMode: 256, sources: [{secret: {name: a, ${items}}}, {configMap: {name: a, items: [{key: a, path: a2}]}},
+  `projected: {defaultMode: 256, sources: [{secret: {name: a, ${itemsField}}}, {configMap: {name: a, items: [{key: a, path: a2}]}},
     {downwardAPI: {items: [{path: c, fieldRef: {fieldPath: metadata.name}}]}}, {serviceAccountToken: {path: c2, expirationSeconds: 600}}]}`,
   'csi: {driver: a.io, nodePublishSecretRef: {name: a}}',
   `ephemeral: {volumeClaimTemplate: {metadata: {labels: {a: b}}, spec: {${pvcFields}}}}`,
@@ -76,7 +76,7 @@ export const volumeSamples: readonly Sample[] = [
   ...[...volumeSources, ...sharedSources].map((source) => ({
     kind: 'v1 PersistentVolume',
     body: `{spec: {${volume}, ${source}, nodeAffinity: {required: ${nodeSelector}}}}`,
-    only: [`spec.${sourceTypeOf(source)}`],
+    onlyPaths: [`spec.${sourceTypeOf(source)}`],
     extraValues: { 'spec.nodeAffinity': [undefined], 'spec.persistentVolumeReclaimPolicy': ['Recycle'] },
     createOnly: true,
   })),
@@ -95,7 +95,7 @@ export const storageSamples: readonly Sample[] = [
   {
     kind: 'v1 PersistentVolumeClaim',
     body: `{spec: {${pvcFields}, storageClassName: none, dataSourceRef: {apiGroup: a.io, kind: Backup, name: a}}}`,
-    only: ['spec.dataSource', 'spec.dataSourceRef'],
+    onlyPaths: ['spec.dataSource', 'spec.dataSourceRef'],
   },
   {
     kind: 'storage.k8s.io/v1 StorageClass',
@@ -126,7 +126,7 @@ export const storageSamples: readonly Sample[] = [
     kind: 'storage.k8s.io/v1 VolumeAttachment',
     body: `{spec: {attacher: a.io, nodeName: a,
       source: {inlineVolumeSpec: {accessModes: [ReadWriteOnce], csi: {driver: a.io, volumeHandle: a}}}}}`,
-    only: ['spec.source'],
+    onlyPaths: ['spec.source'],
     createOnly: true,
   },
 ];

@@ -80,7 +80,7 @@ export const batchSamples: readonly Sample[] = [
   {
     kind: 'batch/v1 Job',
     body: `{spec: {${template('Never')}, suspend: true, completionMode: Indexed, completions: 2, parallelism: 3, backoffLimitPerIndex: 1}}`,
-    only: ['spec.completions'],
+    onlyPaths: ['spec.completions'],
   },
   workload(
     'batch/v1 CronJob',

@@ -12,7 +12,7 @@ import { embeddedCluster } from '../../src/embedded-cluster.js';
 import { missingKubectl } from '../../src/kubectl.js';
 import { generateFlagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { until } from '../../src/run.js';
-import { mismatch, parseTranscript, printedLines } from '../../src/transcript.js';
+import { describeMismatch, parseTranscript, printedLines } from '../../src/transcript.js';
 
 const cluster = embeddedCluster({ nodes: 2 });
 t.teardown(() => cluster.remove());
@@ -45,7 +45,7 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
     let printed: string[] = [];
     const outputMatches = async () => {
       printed = await startKubectl(['-n', namespace, ...args], { input }).printed;
-      return mismatch(expectedLines, printed, namespace) === undefined;
+      return describeMismatch(expectedLines, printed, namespace) === undefined;
     };
     if (shouldRetry) await waitFor(command, outputMatches);
     else if (await outputMatches()) t.pass(commandLine);
@@ -53,7 +53,7 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
       t.equal(
         printed.join('\n'),
         expectedLines.join('\n'),
-        `first-hour.txt:${lineNumber} ${commandLine} (${mismatch(expectedLines, printed, namespace)})`,
+        `first-hour.txt:${lineNumber} ${commandLine} (${describeMismatch(expectedLines, printed, namespace)})`,
       );
   }
 });
@@ -105,8 +105,8 @@ t.test('manifests are read from files and directories, and custom resources work
   );
   t.match(await kubectl('get cats'), /^NAME +AGE\ntom +\ds$/);
   t.match(await kubectl('explain deploy.spec.replicas'), /FIELD: replicas <integer>/);
-  const made = await kubectl('create cm files --from-file=manifests -o jsonpath={.data}{.binaryData}');
-  t.match(made, /^\{"notes":"grün"\}\{"cats.yaml":"\/\/5h/);
+  const createdData = await kubectl('create cm files --from-file=manifests -o jsonpath={.data}{.binaryData}');
+  t.match(createdData, /^\{"notes":"grün"\}\{"cats.yaml":"\/\/5h/);
 });
 
 const configMapYaml = (name: string, data: string) =>

@@ -7,22 +7,22 @@ import { fetchFromCondaForge } from '../../src/foreign-clients.js';
 import { Comparison } from '../../src/kubectl-compared/comparison.js';
 import { generateFlagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { listedCases } from '../../src/kubectl-compared/listed-cases.js';
-import { generateApplyCase, jsonPathCase } from '../../src/kubectl-compared/random-cases.js';
+import { generateApplyCase, generateJsonPathCase } from '../../src/kubectl-compared/random-cases.js';
 import { kubernetesVersion } from '../../src/kubernetes.js';
 
 const { KUBELAB_KUBECTL_CASES: caseFilter, KUBELAB_SEED: seed = '1' } = process.env;
 const { random } = createSimulation({ seed: Number(seed) });
 const randomCases = Array.from({ length: 30 }, (_, index) => [
   generateApplyCase(random, index),
-  jsonPathCase(random, index),
+  generateJsonPathCase(random, index),
 ]).flat();
 const commandCases = [...listedCases, ...generateFlagCases()];
 /** The sample omits these cases, because they need a second cluster or spend time waiting. */
-const isSlow =
+const slowCasePattern =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
 const cases =
   caseFilter === undefined
-    ? [...randomCases.slice(1, 3), ...commandCases.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
+    ? [...randomCases.slice(1, 3), ...commandCases.filter(({ name }) => !slowCasePattern.test(name) && random.int(50) === 0)]
     : [...randomCases, ...commandCases].filter(
         ({ name }) => caseFilter === 'all' || new RegExp(caseFilter).test(name),
       );

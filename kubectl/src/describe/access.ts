@@ -18,12 +18,12 @@ export function ruleRows(rules: readonly PolicyRule[]): string[][] {
       verbsByTarget.set(target, new Set([...(verbsByTarget.get(target) ?? []), ...verbs]));
     urlRows.push(...nonResourceURLs.flatMap((url) => verbs.map((verb) => [verb, '', '', '', url])));
   }
-  const order = (row: readonly string[]) => `${row.join(']')}]`;
+  const sortKey = (row: readonly string[]) => `${row.join(']')}]`;
   return [
     ...[...verbsByTarget].map(([target, verbs]) => [[...verbs].join(' '), ...target.split('\t'), '']),
     ...urlRows,
   ]
-    .sort((a, b) => (order(a) < order(b) ? -1 : 1))
+    .sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
     .map(([verbs, group, resource = '', name, url]) => [
       resource.replace(/^[^/]*/, (resourceName) => (group ? `${resourceName}.${group}` : resourceName)),
       `[${url}]`,

@@ -11,12 +11,12 @@ import type {
 } from '@kubelab/api';
 import {
   conditionTable,
-  indented,
+  indentLines,
   type Lines,
   labelLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   section,
   table,
 } from './layout.js';
@@ -34,11 +34,11 @@ function portTable(ports: readonly { name?: string; port?: number; protocol?: st
 }
 
 export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines {
-  const ips = (addresses: readonly EndpointAddress[] = []) => addresses.map(({ ip }) => ip).join(',') || none;
+  const formatIps = (addresses: readonly EndpointAddress[] = []) => addresses.map(({ ip }) => ip).join(',') || none;
   const subsetTexts = subsets.map(({ addresses, notReadyAddresses, ports = [] }) =>
-    indented([
-      `Addresses:\t${ips(addresses)}`,
-      `NotReadyAddresses:\t${ips(notReadyAddresses)}`,
+    indentLines([
+      `Addresses:\t${formatIps(addresses)}`,
+      `NotReadyAddresses:\t${formatIps(notReadyAddresses)}`,
       portTable(ports),
     ]).join('\n'),
   );
@@ -48,7 +48,7 @@ export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines 
 export function describeEndpointSlice({ metadata, addressType, ports, endpoints }: EndpointSlice): Lines {
   const endpointLines = (endpoints ?? []).map(({ addresses, conditions, hostname, targetRef, nodeName, zone }) => [
     `- Addresses:\t${addresses.join(', ')}`,
-    indented([
+    indentLines([
       section('Conditions', [`Ready:\t${conditions?.ready ?? unset}`]),
       `Hostname:\t${hostname ?? unset}`,
       targetRef && `TargetRef:\t${targetRef.kind}/${targetRef.name}`,
@@ -71,7 +71,7 @@ export function describeIngressClass({ metadata, spec }: IngressClass): Lines {
     nameLines(metadata),
     labelLines(metadata),
     `Controller:\t${spec?.controller}`,
-    section('Parameters', [optional('APIGroup', apiGroup), optional('Kind', kind), optional('Name', name)]),
+    section('Parameters', [optionalLine('APIGroup', apiGroup), optionalLine('Kind', kind), optionalLine('Name', name)]),
   ];
 }
 

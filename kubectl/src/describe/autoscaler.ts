@@ -1,5 +1,5 @@
 import type { HorizontalPodAutoscaler, HPAScalingRules, MetricSpec, MetricStatus } from '@kubelab/api';
-import { indented, type Lines, labelLines, nameLines, section, table, timeText } from './layout.js';
+import { indentLines, type Lines, labelLines, nameLines, section, table, timeText } from './layout.js';
 
 /** Returns the output of `kubectl describe` for a HorizontalPodAutoscaler. */
 export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAutoscaler): Lines {
@@ -16,7 +16,7 @@ export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAuto
     `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
     `Reference:\t${target?.kind}/${target?.name}`,
     'Metrics:\t( current / target )',
-    indented(metrics.map((metric, index) => metricLine(metric, status?.currentMetrics?.[index]))),
+    indentLines(metrics.map((metric, index) => metricLine(metric, status?.currentMetrics?.[index]))),
     `Min replicas:\t${spec?.minReplicas ?? '<unset>'}`,
     `Max replicas:\t${spec?.maxReplicas}`,
     section('Behavior', [

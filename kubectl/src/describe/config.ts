@@ -16,7 +16,7 @@ import type { Session } from '../session.js';
 import {
   conditionTable,
   flattenLines,
-  indented,
+  indentLines,
   type Lines,
   labelLines,
   listLines,
@@ -89,7 +89,7 @@ export async function describeNamespace({ metadata, status }: Namespace, session
     labelLines(metadata),
     `Status:\t${status?.phase}`,
     conditionTable(status?.conditions),
-    quotas.length === 0 ? '\nNo resource quota.' : ['\nResource Quotas', indented(quotas.map(quotaLines))],
+    quotas.length === 0 ? '\nNo resource quota.' : ['\nResource Quotas', indentLines(quotas.map(quotaLines))],
     ranges.length === 0
       ? '\nNo LimitRange resource.'
       : ['\nResource Limits', flattenLines(limitLines(ranges)).map((line) => ` ${line}`)],

@@ -8,7 +8,7 @@ import type {
   VolumeMount,
 } from '@kubelab/api';
 import { type ObjectMeta, quantityValue, type SeccompProfile } from '@kubelab/api';
-import { indented, type Lines, none, optional, pairs, section, timeText } from './layout.js';
+import { indentLines, type Lines, none, optionalLine, pairs, section, timeText } from './layout.js';
 
 /**
  * Formats one container for `kubectl describe`. `status` and `pod` are undefined for a container in a pod
@@ -70,8 +70,8 @@ const argumentLines = (words: readonly string[]) =>
 
 export function seccompLines(profile: SeccompProfile | undefined, indent = ''): Lines {
   return [
-    optional('SeccompProfile', profile?.type),
-    optional(`${indent}LocalhostProfile`, profile?.localhostProfile),
+    optionalLine('SeccompProfile', profile?.type),
+    optionalLine(`${indent}LocalhostProfile`, profile?.localhostProfile),
   ];
 }
 
@@ -86,15 +86,15 @@ function statusLines({ state = {}, lastState, ready, restartCount = 0 }: Contain
 
 function stateLines(title: string, { running, terminated, waiting }: ContainerState): Lines {
   const details = [
-    optional('Reason', (terminated ?? waiting)?.reason),
-    optional('Message', terminated?.message),
+    optionalLine('Reason', (terminated ?? waiting)?.reason),
+    optionalLine('Message', terminated?.message),
     terminated && `Exit Code:\t${terminated.exitCode ?? 0}`,
-    optional('Started', timeText((running ?? terminated)?.startedAt)),
-    optional('Finished', timeText(terminated?.finishedAt)),
+    optionalLine('Started', timeText((running ?? terminated)?.startedAt)),
+    optionalLine('Finished', timeText(terminated?.finishedAt)),
   ];
   return [
     `${title}:\t${(running && 'Running') ?? (terminated && 'Terminated') ?? 'Waiting'}`,
-    indented(details),
+    indentLines(details),
   ];
 }
 

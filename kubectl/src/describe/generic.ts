@@ -1,6 +1,6 @@
 import { goText, isObject, type KubeObject } from '@kubelab/api';
-import { type EventFields, eventAge, oldestFirst } from '../events.js';
-import { indented, type Lines, labelLines, none, section } from './layout.js';
+import { type EventFields, eventAge, sortOldestFirst } from '../events.js';
+import { indentLines, type Lines, labelLines, none, section } from './layout.js';
 
 /**
  * Lists all fields of an object, as `kubectl describe` does for kinds without a dedicated layout, such as
@@ -33,7 +33,7 @@ function titleOf(key: string): string {
 }
 
 export function eventLines(events: readonly EventFields[], nowMs: number): Lines {
-  const rows = oldestFirst(events).map((event) => {
+  const rows = sortOldestFirst(events).map((event) => {
     const { type, reason, source, reportingComponent, message } = event;
     return [
       type,
@@ -56,7 +56,7 @@ export function fieldLines(fields: Record<string, unknown>): Lines {
       const items: unknown[] = Array.isArray(value) ? value : [value];
       return [
         `${titleOf(key)}:`,
-        indented(items.map((item) => (isObject(item) ? fieldLines(item) : goText(item)))),
+        indentLines(items.map((item) => (isObject(item) ? fieldLines(item) : goText(item)))),
       ];
     });
 }

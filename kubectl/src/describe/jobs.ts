@@ -7,7 +7,7 @@ import {
   labelLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   selectorText,
   timeText,
 } from './layout.js';
@@ -23,18 +23,18 @@ export function describeJob({ metadata, spec, status = {} }: Job): Lines {
     `Selector:\t${selectorText(spec?.selector)}`,
     labelLines(metadata),
     controllerLine(metadata),
-    optional('Parallelism', spec?.parallelism),
+    optionalLine('Parallelism', spec?.parallelism),
     `Completions:\t${spec?.completions ?? unset}`,
-    optional('Completion Mode', spec?.completionMode),
-    optional('Suspend', spec?.suspend?.toString()),
-    optional('Backoff Limit', spec?.backoffLimit),
-    optional('TTL Seconds After Finished', spec?.ttlSecondsAfterFinished),
-    optional('Start Time', timeText(startTime)),
-    optional('Completed At', timeText(completionTime)),
+    optionalLine('Completion Mode', spec?.completionMode),
+    optionalLine('Suspend', spec?.suspend?.toString()),
+    optionalLine('Backoff Limit', spec?.backoffLimit),
+    optionalLine('TTL Seconds After Finished', spec?.ttlSecondsAfterFinished),
+    optionalLine('Start Time', timeText(startTime)),
+    optionalLine('Completed At', timeText(completionTime)),
     startTime &&
       completionTime &&
       `Duration:\t${formatAge(Date.parse(completionTime) - Date.parse(startTime))}`,
-    optional('Active Deadline Seconds', formatSeconds(spec?.activeDeadlineSeconds)),
+    optionalLine('Active Deadline Seconds', formatSeconds(spec?.activeDeadlineSeconds)),
     `Pods Statuses:\t${active} Active${ready === undefined ? '' : ` (${ready} Ready)`} / ${succeeded} Succeeded / ${failed} Failed`,
     spec?.completionMode === 'Indexed' && `Completed Indexes:\t${status.completedIndexes || none}`,
     templateLines(spec?.template),
@@ -42,7 +42,7 @@ export function describeJob({ metadata, spec, status = {} }: Job): Lines {
 }
 
 export function describeCronJob({ metadata, spec, status }: CronJob): Lines {
-  const job = spec?.jobTemplate.spec;
+  const jobSpec = spec?.jobTemplate.spec;
   return [
     nameLines(metadata),
     labelLines(metadata),
@@ -52,11 +52,11 @@ export function describeCronJob({ metadata, spec, status }: CronJob): Lines {
     `Successful Job History Limit:\t${spec?.successfulJobsHistoryLimit ?? unset}`,
     `Failed Job History Limit:\t${spec?.failedJobsHistoryLimit ?? unset}`,
     `Starting Deadline Seconds:\t${formatSeconds(spec?.startingDeadlineSeconds) ?? unset}`,
-    `Selector:\t${job?.selector ? selectorText(job.selector) : unset}`,
-    `Parallelism:\t${job?.parallelism ?? unset}`,
-    `Completions:\t${job?.completions ?? unset}`,
-    optional('Active Deadline Seconds', formatSeconds(job?.activeDeadlineSeconds)),
-    templateLines(job?.template),
+    `Selector:\t${jobSpec?.selector ? selectorText(jobSpec.selector) : unset}`,
+    `Parallelism:\t${jobSpec?.parallelism ?? unset}`,
+    `Completions:\t${jobSpec?.completions ?? unset}`,
+    optionalLine('Active Deadline Seconds', formatSeconds(jobSpec?.activeDeadlineSeconds)),
+    templateLines(jobSpec?.template),
     `Last Schedule Time:\t${timeText(status?.lastScheduleTime) ?? unset}`,
     `Active Jobs:\t${status?.active?.map(({ name }) => name).join(', ') || none}`,
   ];

@@ -12,7 +12,7 @@ export function flattenLines(lines: Lines): string[] {
   return lines.flatMap((line) => (typeof line === 'object' ? flattenLines(line) : line || []));
 }
 
-export const indented = (lines: Lines): string[] => flattenLines(lines).map((line) => `  ${line}`);
+export const indentLines = (lines: Lines): string[] => flattenLines(lines).map((line) => `  ${line}`);
 
 /**
  * Pads tab-terminated cells so that they line up, like Go's tabwriter. A column spans the consecutive lines
@@ -37,7 +37,7 @@ export function alignColumns(lines: Lines, padding = 2): string[] {
 }
 
 /** A line that is left out if it has no value. */
-export const optional = (title: string, value: string | number | undefined): string | false =>
+export const optionalLine = (title: string, value: string | number | undefined): string | false =>
   value !== undefined && value !== '' && `${title}:\t${value}`;
 
 /** Prints the values below each other, the first next to the title. */
@@ -50,8 +50,8 @@ export function listLines(title: string, [first = none, ...otherValues]: readonl
  * `ifEmpty` is not given.
  */
 export function section(title: string, lines: Lines, ifEmpty?: string): Lines {
-  const bodyLines = indented(lines);
-  return bodyLines.length === 0 ? [optional(title, ifEmpty)] : [`${title}:`, bodyLines];
+  const bodyLines = indentLines(lines);
+  return bodyLines.length === 0 ? [optionalLine(title, ifEmpty)] : [`${title}:`, bodyLines];
 }
 
 export function table(titles: readonly string[], rows: readonly (readonly unknown[])[]): Lines {
@@ -71,7 +71,7 @@ export const timeText = (time: string | undefined): string | undefined =>
   time && new Date(time).toUTCString().replace('GMT', '+0000');
 
 export function nameLines({ name, namespace }: ObjectMeta): Lines {
-  return [`Name:\t${name}`, optional('Namespace', namespace)];
+  return [`Name:\t${name}`, optionalLine('Namespace', namespace)];
 }
 
 export function labelLines(metadata: ObjectMeta): Lines {

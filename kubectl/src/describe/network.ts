@@ -19,7 +19,7 @@ import {
   listLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   pairs,
   section,
   selectorText,
@@ -43,14 +43,14 @@ export async function describeService(
     labelLines(metadata),
     `Selector:\t${pairs(spec.selector).join(',') || none}`,
     `Type:\t${spec.type}`,
-    optional('IP Family Policy', spec.ipFamilyPolicy),
+    optionalLine('IP Family Policy', spec.ipFamilyPolicy),
     `IP Families:\t${spec.ipFamilies?.join(',') ?? none}`,
     `IP:\t${spec.clusterIP ?? ''}`,
     `IPs:\t${spec.clusterIPs?.join(',') ?? none}`,
-    optional('External IPs', spec.externalIPs?.join(',')),
-    optional('Desired LoadBalancer IP', spec.loadBalancerIP),
-    optional('External Name', spec.externalName),
-    optional(
+    optionalLine('External IPs', spec.externalIPs?.join(',')),
+    optionalLine('Desired LoadBalancer IP', spec.loadBalancerIP),
+    optionalLine('External Name', spec.externalName),
+    optionalLine(
       'LoadBalancer Ingress',
       status?.loadBalancer?.ingress
         ?.map(({ ip, ipMode, hostname }) => (ipMode ? `${ip} (${ipMode})` : (ip ?? hostname)))
@@ -62,12 +62,12 @@ export async function describeService(
       nodePort !== undefined && `NodePort:\t${name || '<unset>'}\t${nodePort}/${protocol}`,
       `Endpoints:\t${slices.length === 0 ? none : endpointsText(slices, name)}`,
     ]),
-    optional('Session Affinity', spec.sessionAffinity),
-    optional('External Traffic Policy', spec.externalTrafficPolicy),
-    optional('Internal Traffic Policy', spec.internalTrafficPolicy),
-    optional('HealthCheck NodePort', spec.healthCheckNodePort),
-    optional('LoadBalancer Source Ranges', spec.loadBalancerSourceRanges?.join(',')),
-    optional('Traffic Distribution', spec.trafficDistribution),
+    optionalLine('Session Affinity', spec.sessionAffinity),
+    optionalLine('External Traffic Policy', spec.externalTrafficPolicy),
+    optionalLine('Internal Traffic Policy', spec.internalTrafficPolicy),
+    optionalLine('HealthCheck NodePort', spec.healthCheckNodePort),
+    optionalLine('LoadBalancer Source Ranges', spec.loadBalancerSourceRanges?.join(',')),
+    optionalLine('Traffic Distribution', spec.trafficDistribution),
   ];
 }
 

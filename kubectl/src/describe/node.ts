@@ -12,13 +12,13 @@ import {
 } from '@kubelab/api';
 import type { Session } from '../session.js';
 import {
-  indented,
+  indentLines,
   type Lines,
   labelLines,
   listLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   pairs,
   section,
   table,
@@ -76,16 +76,16 @@ export async function describeNode(
       ]),
     conditionLines(status.conditions ?? []),
     'Addresses:',
-    indented((status.addresses ?? []).map(({ type, address }) => `${type}:\t${address}`)),
+    indentLines((status.addresses ?? []).map(({ type, address }) => `${type}:\t${address}`)),
     section('Capacity', pairs(status.capacity, ':\t')),
     section('Allocatable', pairs(status.allocatable, ':\t')),
     section(
       'System Info',
       systemFields.map(([title, field]) => `${title}:\t${status.nodeInfo?.[field] ?? ''}`),
     ),
-    optional('PodCIDR', spec.podCIDR),
-    optional('PodCIDRs', spec.podCIDRs?.join(',')),
-    optional('ProviderID', spec.providerID),
+    optionalLine('PodCIDR', spec.podCIDR),
+    optionalLine('PodCIDRs', spec.podCIDRs?.join(',')),
+    optionalLine('ProviderID', spec.providerID),
     allocationLines(pods, status.allocatable ?? {}, session.context.clock.nowMs()),
   ];
 }
@@ -134,7 +134,7 @@ function allocationLines(
   ]);
   return [
     `Non-terminated Pods:\t(${pods.length} in total)`,
-    indented(
+    indentLines(
       table(
         ['Namespace', 'Name', '', 'CPU Requests', 'CPU Limits', 'Memory Requests', 'Memory Limits', 'Age'],
         rows,

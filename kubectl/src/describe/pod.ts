@@ -20,7 +20,7 @@ import {
   listLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   pairs,
   section,
   selectorText,
@@ -39,12 +39,12 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
   );
   return [
     nameLines(metadata),
-    optional('Priority', spec.priority),
-    optional('Priority Class Name', spec.priorityClassName),
-    optional('Runtime Class Name', spec.runtimeClassName),
-    optional('Service Account', spec.serviceAccountName),
+    optionalLine('Priority', spec.priority),
+    optionalLine('Priority Class Name', spec.priorityClassName),
+    optionalLine('Runtime Class Name', spec.runtimeClassName),
+    optionalLine('Service Account', spec.serviceAccountName),
     `Node:\t${spec.nodeName ? `${spec.nodeName}/${status.hostIP ?? ''}` : none}`,
-    optional('Start Time', timeText(status.startTime)),
+    optionalLine('Start Time', timeText(status.startTime)),
     labelLines(metadata),
     deletionTimestamp
       ? [
@@ -52,8 +52,8 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
           `Termination Grace Period:\t${deletionGracePeriodSeconds ?? 0}s`,
         ]
       : `Status:\t${status.phase}`,
-    optional('Reason', status.reason),
-    optional('Message', status.message),
+    optionalLine('Reason', status.reason),
+    optionalLine('Message', status.message),
     seccompLines(spec.securityContext?.seccompProfile),
     `IP:\t${status.podIP ?? ''}`,
     section(
@@ -62,12 +62,12 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
       none,
     ),
     controllerLine(metadata),
-    optional('NominatedNodeName', status.nominatedNodeName),
+    optionalLine('NominatedNodeName', status.nominatedNodeName),
     containerSections(spec, status, metadata),
     readinessGateRows.length > 0 && section('Readiness Gates', ['Type\tStatus', readinessGateRows]),
     conditionRows.length > 0 && section('Conditions', ['Type\tStatus', conditionRows]),
     volumeSection(spec),
-    optional('QoS Class', status.qosClass),
+    optionalLine('QoS Class', status.qosClass),
     placementLines(spec),
     spreadLines(spec),
   ];
@@ -75,16 +75,16 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
 
 export function templateLines({ metadata, spec = emptySpec }: PodTemplateSpec = {}): Lines {
   // kubectl indents the names in a template by one space, and their details by two.
-  const nested = flattenLines([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
+  const containerAndVolumeLines = flattenLines([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
     line.replace(/^ (?= \S)|^ {2}/, ''),
   );
   return section('Pod Template', [
     listLines('Labels', pairs(metadata?.labels)),
     metadata?.annotations && listLines('Annotations', pairs(metadata.annotations, ': ')),
-    optional('Service Account', spec.serviceAccountName),
-    nested,
+    optionalLine('Service Account', spec.serviceAccountName),
+    containerAndVolumeLines,
     spreadLines(spec),
-    optional('Priority Class Name', spec.priorityClassName),
+    optionalLine('Priority Class Name', spec.priorityClassName),
     placementLines(spec),
   ]);
 }
@@ -178,9 +178,9 @@ function volumeLines(source: Omit<Volume, 'name'>): Lines {
 function projectionLines({ serviceAccountToken, configMap, secret, downwardAPI }: VolumeProjection): Lines {
   const objectReference = configMap ?? secret;
   return [
-    optional('TokenExpirationSeconds', serviceAccountToken?.expirationSeconds),
-    optional('ConfigMapName', configMap?.name),
-    optional('SecretName', secret?.name),
+    optionalLine('TokenExpirationSeconds', serviceAccountToken?.expirationSeconds),
+    optionalLine('ConfigMapName', configMap?.name),
+    optionalLine('SecretName', secret?.name),
     objectReference && `Optional:\t${objectReference.optional ?? false}`,
     downwardAPI && 'DownwardAPI:\ttrue',
   ];

@@ -2,7 +2,7 @@
 
 import { type PersistentVolumeClaim, type Pod, podKind, type ResourceQuota } from '@kubelab/api';
 import type { Session } from '../session.js';
-import { type Lines, labelLines, listLines, nameLines, optional, section, table } from './layout.js';
+import { type Lines, labelLines, listLines, nameLines, optionalLine, section, table } from './layout.js';
 import { listRelated } from './related.js';
 import { modesText, phaseLine } from './storage.js';
 
@@ -19,7 +19,7 @@ const scopeNotes: Readonly<Record<string, string>> = {
 export function scopeLines(spec: ResourceQuota['spec'], indent = ''): Lines {
   const scopes = spec?.scopes?.toSorted() ?? [];
   return [
-    optional('Scopes', scopes.join(', ')),
+    optionalLine('Scopes', scopes.join(', ')),
     scopes.map((scope) => scopeNotes[scope] && `${indent}* Matches all pods that ${scopeNotes[scope]}`),
   ];
 }
@@ -47,11 +47,11 @@ export async function describePvc(
     `Finalizers:\t[${metadata.finalizers?.join(' ') ?? ''}]`,
     `Capacity:\t${status.capacity?.storage ?? ''}`,
     `Access Modes:\t${modesText(status.accessModes)}`,
-    optional('VolumeMode', spec.volumeMode),
+    optionalLine('VolumeMode', spec.volumeMode),
     section('DataSource', [
-      optional('APIGroup', spec.dataSource?.apiGroup ?? ''),
-      optional('Kind', spec.dataSource?.kind),
-      optional('Name', spec.dataSource?.name),
+      optionalLine('APIGroup', spec.dataSource?.apiGroup ?? ''),
+      optionalLine('Kind', spec.dataSource?.kind),
+      optionalLine('Name', spec.dataSource?.name),
     ]),
     listLines(
       'Used By',

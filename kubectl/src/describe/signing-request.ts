@@ -2,7 +2,7 @@
 // request's subject and alternative names.
 
 import { type CertificateSigningRequest, formatAge } from '@kubelab/api';
-import { type Lines, nameLines, optional, pairsText, timeText } from './layout.js';
+import { type Lines, nameLines, optionalLine, pairsText, timeText } from './layout.js';
 
 /** The last number of each attribute's OID, 2.5.4.N. */
 const subjectOidSuffixes = {
@@ -60,7 +60,7 @@ function subjectLines(request: string): Lines {
     .flatMap(childrenOf)
     .flatMap(childrenOf);
   const alternativeNames = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
-  const fieldLine = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
+  const fieldLine = (title: string, texts: readonly string[]) => optionalLine(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${subjectValues(3)}\n\tSerial Number:\t${subjectValues(5)}`,
     Object.entries(subjectOidSuffixes).map(([title, oidSuffix]) => fieldLine(title, subjectValues(oidSuffix))),
@@ -85,7 +85,7 @@ export function describeSigningRequest({ metadata, spec, status }: CertificateSi
     `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
     `Requesting User:\t${spec.username}`,
     `Signer:\t${spec.signerName}`,
-    optional('Requested Duration', spec.expirationSeconds && formatAge(spec.expirationSeconds * 1000)),
+    optionalLine('Requested Duration', spec.expirationSeconds && formatAge(spec.expirationSeconds * 1000)),
     `Status:\t${states.filter(Boolean)}`,
     subjectLines(spec.request),
   ];

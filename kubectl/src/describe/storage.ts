@@ -12,13 +12,13 @@ import {
 } from '@kubelab/api';
 import type { Session } from '../session.js';
 import {
-  indented,
+  indentLines,
   type Lines,
   labelLines,
   listLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   pairs,
   pairsText,
   section,
@@ -56,7 +56,7 @@ function termLines(
         `${key} ${operator.toLowerCase()}${values.length > 0 ? ` [${values.join(', ')}]` : ''}`,
     ),
   );
-  return indented(termTexts.map((term, index) => listLines(`Term ${index}`, term)));
+  return indentLines(termTexts.map((term, index) => listLines(`Term ${index}`, term)));
 }
 
 export function describeVolume({ metadata, spec = {}, status }: PersistentVolume, session: Session): Lines {
@@ -72,13 +72,13 @@ export function describeVolume({ metadata, spec = {}, status }: PersistentVolume
     `Claim:\t${claimRef ? `${claimRef.namespace}/${claimRef.name}` : ''}`,
     `Reclaim Policy:\t${spec.persistentVolumeReclaimPolicy}`,
     `Access Modes:\t${modesText(accessModes)}`,
-    optional('VolumeMode', spec.volumeMode),
+    optionalLine('VolumeMode', spec.volumeMode),
     `Capacity:\t${capacity?.storage}`,
     terms
-      ? ['Node Affinity:\t', indented(['Required Terms:\t', termLines(terms)])]
+      ? ['Node Affinity:\t', indentLines(['Required Terms:\t', termLines(terms)])]
       : `Node Affinity:\t${none}`,
     `Message:\t${status?.message ?? ''}`,
-    section('Source', indented(sourceLines(source))),
+    section('Source', indentLines(sourceLines(source))),
   ];
 }
 
@@ -95,8 +95,8 @@ export function describeStorageClass(storageClass: StorageClass): Lines {
     `Parameters:\t${pairsText(storageClass.parameters)}`,
     `AllowVolumeExpansion:\t${{ true: 'True', false: 'False' }[String(allowsExpansion)] ?? '<unset>'}`,
     section('MountOptions', storageClass.mountOptions ?? [], none),
-    optional('ReclaimPolicy', storageClass.reclaimPolicy),
-    optional('VolumeBindingMode', storageClass.volumeBindingMode),
+    optionalLine('ReclaimPolicy', storageClass.reclaimPolicy),
+    optionalLine('VolumeBindingMode', storageClass.volumeBindingMode),
     allowedTopologies && [
       'AllowedTopologies:\t',
       termLines(allowedTopologies.map((term) => term.matchLabelExpressions)),
@@ -117,7 +117,7 @@ export function describeCsiNode({ metadata, spec }: CSINode): Lines {
   const drivers = (spec.drivers ?? []).map(({ name, nodeID, allocatable, topologyKeys }) =>
     section(name, [
       `Node ID:\t${nodeID}`,
-      section('Allocatables', [optional('Count', allocatable?.count)]),
+      section('Allocatables', [optionalLine('Count', allocatable?.count)]),
       topologyKeys && `Topology Keys:\t[${topologyKeys.join(' ')}]`,
     ]),
   );
@@ -126,6 +126,6 @@ export function describeCsiNode({ metadata, spec }: CSINode): Lines {
     labelLines(metadata),
     `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
     'Spec:',
-    indented(section('Drivers', drivers)),
+    indentLines(section('Drivers', drivers)),
   ];
 }

@@ -23,7 +23,7 @@ import {
   listLines,
   nameLines,
   none,
-  optional,
+  optionalLine,
   pairs,
   section,
   selectorText,
@@ -163,7 +163,7 @@ export async function describeStatefulSet(
     labelLines(metadata),
     `Replicas:\t${spec?.replicas} desired | ${status?.replicas ?? 0} total`,
     `Update Strategy:\t${spec?.updateStrategy?.type}`,
-    optional('  Partition', spec?.updateStrategy?.rollingUpdate?.partition),
+    optionalLine('  Partition', spec?.updateStrategy?.rollingUpdate?.partition),
     await podsLine(session, metadata),
     templateLines(spec?.template),
     section('Volume Claims', claimLines, none),
@@ -179,8 +179,8 @@ export function describeDisruptionBudget({ metadata, spec, status }: PodDisrupti
   };
   return [
     nameLines(metadata),
-    optional('Min available', spec?.minAvailable),
-    optional('Max unavailable', spec?.maxUnavailable),
+    optionalLine('Min available', spec?.minAvailable),
+    optionalLine('Max unavailable', spec?.maxUnavailable),
     `Selector:\t${spec?.selector ? selectorText(spec.selector) : '<unset>'}`,
     section(
       'Status',

@@ -19,7 +19,7 @@ export interface Action {
   readonly isAssignment: boolean;
   readonly pipeline: Pipeline;
   readonly body: TemplateNode[];
-  readonly otherwise: TemplateNode[];
+  readonly elseBody: TemplateNode[];
 }
 
 export type TemplateNode = string | Action;
@@ -49,8 +49,8 @@ export function parseTemplate(text: string): TemplateNode[] {
     if (block === undefined) throw templateError(`unexpected {{${tokens[0]}}}`);
     if (tokens[0] === 'end') return;
     const chainedAction = tokens.length > 1 ? parseAction(tokens.slice(1)) : undefined;
-    if (chainedAction) block.action.otherwise.push(chainedAction);
-    openBlocks.push({ action: chainedAction ?? block.action, pieces: chainedAction?.body ?? block.action.otherwise });
+    if (chainedAction) block.action.elseBody.push(chainedAction);
+    openBlocks.push({ action: chainedAction ?? block.action, pieces: chainedAction?.body ?? block.action.elseBody });
   };
   const parts = text.split(actionPattern);
   for (const [index, part] of parts.entries())
@@ -72,7 +72,7 @@ function parseAction(tokens: string[]): Action {
   const pipeline = parsePipeline(tokens, 0);
   if (tokens.length > 0) throw templateError('unexpected )');
   const variables = declaration.filter((word) => word.startsWith('$'));
-  return { keyword, variables, isAssignment: declaration.includes('='), pipeline, body: [], otherwise: [] };
+  return { keyword, variables, isAssignment: declaration.includes('='), pipeline, body: [], elseBody: [] };
 }
 
 function parsePipeline(tokens: string[], depth: number): Pipeline {

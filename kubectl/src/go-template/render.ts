@@ -41,10 +41,10 @@ function* renderNodes(pieces: readonly TemplateNode[], scope: Scope): Generator<
 }
 
 function* renderBlock(action: Action, scope: Scope): Generator<string> {
-  const { keyword, body, otherwise } = action;
+  const { keyword, body, elseBody } = action;
   const value = evaluatePipeline(action.pipeline, scope);
   if (keyword !== 'range') bindVariables(action, scope, [value]);
-  if (!isTrue(value)) yield* renderNodes(otherwise, scope);
+  if (!isTrue(value)) yield* renderNodes(elseBody, scope);
   else if (keyword !== 'range')
     yield* renderNodes(body, keyword === 'if' ? scope : scope.set('.', { value }));
   else

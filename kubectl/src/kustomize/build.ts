@@ -8,7 +8,7 @@ import {
   type BuildSession,
   runGenerators,
   type Layer,
-  listOf,
+  requireList,
   requireKnownKeys,
   setMetadata,
   setReplicasAndImages,
@@ -69,7 +69,7 @@ async function loadResources(session: BuildSession, path: string, visited: strin
     return `${path}/${name}`;
   };
   const layer: Layer = { session, settings, resources: [], pathOf };
-  for (const name of [...listOf(settings.resources), ...listOf(settings.bases)].map(String))
+  for (const name of [...requireList(settings.resources), ...requireList(settings.bases)].map(String))
     layer.resources.push(
       ...(await loadResources(
         session,
@@ -81,7 +81,7 @@ async function loadResources(session: BuildSession, path: string, visited: strin
   await runGenerators(layer, 'Secret', settings.secretGenerator);
   await applyPatches(
     layer,
-    listOf(settings.patchesStrategicMerge).map((name) => ({ path: name })),
+    requireList(settings.patchesStrategicMerge).map((name) => ({ path: name })),
   );
   await applyPatches(layer, settings.patches);
   setMetadata(layer);

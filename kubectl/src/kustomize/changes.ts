@@ -97,10 +97,10 @@ export function addLabels(
   object: KubeObject,
   { pairs, includeSelectors, includeTemplates }: JsonObject,
 ): void {
-  const labelsTemplates = Boolean(includeSelectors || includeTemplates);
-  if (labelsTemplates && /"(labelSelector|volumeClaimTemplates)"/.test(jsonText(object)))
+  const appliesToTemplates = Boolean(includeSelectors || includeTemplates);
+  if (appliesToTemplates && /"(labelSelector|volumeClaimTemplates)"/.test(jsonText(object)))
     throw new RefusedError('labels for templates that have label selectors or claims');
-  for (const prefix of ['', ...(labelsTemplates ? templatePathsOf(object) : [])])
+  for (const prefix of ['', ...(appliesToTemplates ? templatePathsOf(object) : [])])
     mergeAt(object, `${prefix}metadata.labels`, pairs);
   if (includeSelectors && object.kind === 'Service') mergeAt(object, 'spec.selector', pairs);
   const isBudgetWithLabels =

@@ -35,7 +35,7 @@ export interface Layer {
   pathOf(name: unknown): string;
 }
 
-export function listOf(value: unknown): unknown[] {
+export function requireList(value: unknown): unknown[] {
   if (Array.isArray(value) || value === undefined || value === null) return value ?? [];
   throw new KubectlError('invalid Kustomization: a list is expected');
 }
@@ -51,7 +51,7 @@ export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObjec
   return value;
 }
 
-const parseEntries = (list: unknown, allowedKeys: string) => listOf(list).map((entry) => requireKnownKeys(entry, allowedKeys));
+const parseEntries = (list: unknown, allowedKeys: string) => requireList(list).map((entry) => requireKnownKeys(entry, allowedKeys));
 const hasName = ({ object, previousNames }: Resource, name: unknown) =>
   [object.metadata.name, ...previousNames].includes(String(name));
 
@@ -63,11 +63,11 @@ export async function runGenerators(layer: Layer, kind: 'ConfigMap' | 'Secret', 
       session.context,
       { kind, name: String(name) },
       {
-        literals: listOf(entry.literals).map((text) =>
+        literals: requireList(entry.literals).map((text) =>
           String(text).replace(/^([^=]*=)(["'])(.*)\2$/s, '$1$3'),
         ),
-        files: listOf(entry.files).map((text) => String(text).replace(/[^=]*$/, pathOf)),
-        envFiles: listOf(entry.envs).map(pathOf),
+        files: requireList(entry.files).map((text) => String(text).replace(/[^=]*$/, pathOf)),
+        envFiles: requireList(entry.envs).map(pathOf),
       },
     );
     const textData = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
@@ -100,12 +100,12 @@ function wrapBase64(data: Record<string, string> = {}): JsonObject {
 }
 
 function applyOptions(resource: Resource, list: unknown): void {
-  for (const { disableNameSuffixHash, ...maps } of parseEntries(
+  for (const { disableNameSuffixHash, ...metadataMaps } of parseEntries(
     list,
     'disableNameSuffixHash labels annotations',
   )) {
     if (disableNameSuffixHash) resource.needsHash = false;
-    for (const [field, pairs] of Object.entries(maps)) mergeAt(resource.object, `metadata.${field}`, pairs);
+    for (const [field, pairs] of Object.entries(metadataMaps)) mergeAt(resource.object, `metadata.${field}`, pairs);
   }
 }
 
@@ -140,8 +140,8 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
 function patchResource(resource: Resource, patchDocument: unknown): void {
   const { object } = resource;
   const schema = schemaOf(object);
-  const merged = () => (schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument));
-  const result = Array.isArray(patchDocument) ? jsonPatch(object, patchDocument) : merged();
+  const applyMergePatch = () => (schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument));
+  const result = Array.isArray(patchDocument) ? jsonPatch(object, patchDocument) : applyMergePatch();
   if (!isKubeObject(result)) throw new RefusedError('a patch that deletes its object');
   const { name } = (Array.isArray(patchDocument) ? result : object).metadata;
   resource.object = { ...result, metadata: { ...result.metadata, name } };

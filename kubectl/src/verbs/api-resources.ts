@@ -18,12 +18,12 @@ export const apiResources: Verb = {
   async run(session) {
     const { args } = session;
     if (args.positionals.length > 0) throw session.usageError(`unexpected arguments: [${args.positionals.join(' ')}]`);
-    const output = args.text('output') ?? '';
-    if (!['', 'wide', 'name'].includes(output)) throw new RefusedError(`--output ${output}`);
-    const order = args.text('sort-by');
-    if (order && order !== 'name' && order !== 'kind') throw new RefusedError(`--sort-by ${order}`);
+    const outputFormat = args.text('output') ?? '';
+    if (!['', 'wide', 'name'].includes(outputFormat)) throw new RefusedError(`--output ${outputFormat}`);
+    const sortField = args.text('sort-by');
+    if (sortField && sortField !== 'name' && sortField !== 'kind') throw new RefusedError(`--sort-by ${sortField}`);
     const sortKey = ({ group, kind, resource }: KindInfo) =>
-      ({ name: resource, kind })[order ?? ''] ?? `${group} ${resource}`;
+      ({ name: resource, kind })[sortField ?? ''] ?? `${group} ${resource}`;
     const kinds = preferredVersions(await servedKinds(session))
       .filter(({ group }) => group === (args.allValues('api-group').at(-1) ?? group))
       .filter(
@@ -43,9 +43,9 @@ export const apiResources: Verb = {
         kind.categories,
       ].map(String),
     );
-    const visibleColumns = (row: string[]) => (output === 'wide' ? row : row.slice(0, -2));
+    const visibleColumns = (row: string[]) => (outputFormat === 'wide' ? row : row.slice(0, -2));
     const table = createTableFormatter(args)(visibleColumns(header), rows.map(visibleColumns));
-    for (const line of output === 'name' ? kinds.map(qualifiedResource) : table) session.print(line);
+    for (const line of outputFormat === 'name' ? kinds.map(qualifiedResource) : table) session.print(line);
   },
 };
 

@@ -16,7 +16,7 @@ export const createJob: Verb = {
       throw new KubectlError('either --image or --from must be specified');
     if (cronJobReference !== undefined && session.args.command.length > 0)
       throw new KubectlError('cannot specify --from and command');
-    const job = cronJobReference === undefined ? { spec: jobSpec(session, 'Never') } : await buildJobFromCronJob(session, cronJobReference);
+    const job = cronJobReference === undefined ? { spec: buildJobSpec(session, 'Never') } : await buildJobFromCronJob(session, cronJobReference);
     await session.createNamed(jobKind, { ...job, status: {} }).catch(rethrowAsFailure('create job:'));
   },
 };
@@ -29,14 +29,14 @@ export const createCronJob: Verb = {
     const { args } = session;
     const jobTemplate = {
       metadata: { name: session.newName() },
-      spec: jobSpec(session, args.text('restart') ?? 'OnFailure'),
+      spec: buildJobSpec(session, args.text('restart') ?? 'OnFailure'),
     };
     const spec = { schedule: args.required('schedule'), jobTemplate };
     await session.createNamed(cronJobKind, { spec, status: {} }).catch(rethrowAsFailure('create cronjob:'));
   },
 };
 
-function jobSpec(session: Session, restartPolicy: string) {
+function buildJobSpec(session: Session, restartPolicy: string) {
   const { args } = session;
   const command = args.command.length > 0 ? args.command : undefined;
   const containers = [{ name: session.newName(), image: args.required('image'), command, resources: {} }];

@@ -7,7 +7,7 @@ import { containerFlag, podPath, streamFlags } from '../pods.js';
 import type { Session, Verb } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
 
-const letters = 'bcdfghjklmnpqrstvwxz2456789';
+const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 const profiles = new Map<string, Container['securityContext']>([
   ['legacy', undefined],
   ['general', { capabilities: { add: ['SYS_PTRACE'] } }],
@@ -79,7 +79,7 @@ function validateFlags(session: Session): void {
  */
 function suffix({ context }: Session): string {
   const bytes = createHash('sha256').update(String(context.clock.nowMs())).digest();
-  return Array.from(bytes.subarray(0, 5), (byte) => letters[byte % letters.length]).join('');
+  return Array.from(bytes.subarray(0, 5), (byte) => suffixAlphabet[byte % suffixAlphabet.length]).join('');
 }
 
 function chooseContainerName(session: Session): string {
@@ -106,13 +106,13 @@ async function addEphemeralContainer(session: Session, pod: Pod): Promise<DebugT
     ...buildDebugContainer(session, { name }),
     targetContainerName: session.args.text('target'),
   };
-  const order = [...(pod.spec?.ephemeralContainers ?? []), container].map((entry) => ({ name: entry.name }));
+  const containerOrder = [...(pod.spec?.ephemeralContainers ?? []), container].map((entry) => ({ name: entry.name }));
   await session.send({
     method: 'PATCH',
     path: podPath(pod, 'ephemeralcontainers'),
     headers: { 'content-type': 'application/strategic-merge-patch+json' },
     body: Buffer.from(
-      goJson({ spec: { '$setElementOrder/ephemeralContainers': order, ephemeralContainers: [container] } }),
+      goJson({ spec: { '$setElementOrder/ephemeralContainers': containerOrder, ephemeralContainers: [container] } }),
     ),
   });
   return [pod, name];
@@ -122,17 +122,17 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
   const { args } = session;
   const {
     nodeName: _node,
-    ephemeralContainers: _others,
+    ephemeralContainers: _ephemeral,
     ...spec
   }: PodSpec = deepClone(pod.spec ?? { containers: [] });
-  const images = new Map(Object.entries(parseLabels(args.list('set-image').join() || undefined) ?? {}));
-  const onlySetsImages = images.size > 0 && !args.text('image') && !args.text('container');
+  const imageOverrides = new Map(Object.entries(parseLabels(args.list('set-image').join() || undefined) ?? {}));
+  const onlySetsImages = imageOverrides.size > 0 && !args.text('image') && !args.text('container');
   // Without a container to debug, kubectl applies no profile, and the copy keeps the pod's labels.
   const isLegacy = onlySetsImages || (args.text('profile') ?? 'legacy') === 'legacy';
   const withoutProbes = { livenessProbe: undefined, readinessProbe: undefined, startupProbe: undefined };
   for (const container of spec.containers)
     Object.assign(container, isLegacy || withoutProbes, {
-      image: images.get(container.name) ?? images.get('*') ?? container.image,
+      image: imageOverrides.get(container.name) ?? imageOverrides.get('*') ?? container.image,
     });
   const name = onlySetsImages ? '' : chooseContainerName(session);
   const existingContainer = spec.containers.find((container) => container.name === name);

@@ -66,10 +66,10 @@ async function diffObject(
   const liveTarget = { kind, object: live };
   const { type, patch } = threeWayPatch(kind, { original: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
   if (type === undefined) return [];
-  const merged = (await session.patch(liveTarget, type, patch).catch(when('patching', file))).object;
+  const mergedObject = (await session.patch(liveTarget, type, patch).catch(when('patching', file))).object;
   return unifiedHunks({
-    before: maskedYaml(live, merged, 'before'),
-    after: maskedYaml(merged, live, 'after'),
+    before: maskedYaml(live, mergedObject, 'before'),
+    after: maskedYaml(mergedObject, live, 'after'),
   });
 }
 
@@ -77,9 +77,9 @@ async function diffObject(
 function maskedYaml(object: KubeObject, otherVersion = object, side = ''): string {
   if (object.kind !== 'Secret' || !isObject(object.data)) return `${manifestText(object)}\n`;
   const otherValues = new Map(Object.entries(otherVersion.data ?? {}));
-  const masked = Object.entries(object.data).map(([key, value]) => [
+  const maskedEntries = Object.entries(object.data).map(([key, value]) => [
     key,
     (otherValues.get(key) ?? value) === value ? '***' : `*** (${side})`,
   ]);
-  return `${manifestText({ ...object, data: Object.fromEntries(masked) })}\n`;
+  return `${manifestText({ ...object, data: Object.fromEntries(maskedEntries) })}\n`;
 }

@@ -108,10 +108,10 @@ async function evict(
 ) {
   const { clock, timers } = session.context;
   const { namespace, name } = pod.metadata;
-  const isReal = session.dryRun === 'none';
+  const isRealRun = session.dryRun === 'none';
   const deleteOptions = {
     gracePeriodSeconds: graceSeconds < 0 ? undefined : graceSeconds,
-    dryRun: isReal ? undefined : ['All'],
+    dryRun: isRealRun ? undefined : ['All'],
   };
   const eviction = {
     apiVersion: 'policy/v1',
@@ -139,7 +139,7 @@ async function evict(
     if (clock.monotonicMs() >= deadlineMs)
       throw new KubectlError(`${errorPrefix}: global timeout reached: ${session.args.text('timeout')}`);
   }
-  if (!isReal) return;
+  if (!isRealRun) return;
   await waitForDeletion(session, { kind: podKind, object: pod }, deadlineMs);
   session.print(`pod/${name} evicted`);
 }

@@ -27,7 +27,7 @@ export const edit: Verb = {
 async function editObject(session: Session, target: ObjectWithKind): Promise<void> {
   const fileName = `${target.kind.singular}-${target.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
   let text = `${manifestText(target.object)}\n`;
-  const [original = target.object] = parseManifests(text);
+  const [originalObject = target.object] = parseManifests(text);
   let lastError: KubectlError | undefined;
   for (;;) {
     const header = [instruction, ...(lastError === undefined ? [] : [lastError.text])]
@@ -46,7 +46,7 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
     text = editedText;
     try {
       const objects = parseFile({ path: fileName, bytes: saved }, parseManifests);
-      return await save(session, { ...target, object: original }, objects);
+      return await save(session, { ...target, object: originalObject }, objects);
     } catch (error) {
       lastError = toFixableError(error, target);
     }
@@ -75,9 +75,9 @@ async function save(
   { kind, object }: ObjectWithKind,
   [editedObject, ...extraObjects]: readonly KubeObject[],
 ): Promise<void> {
-  const identity = (candidate: KubeObject) =>
+  const identityOf = (candidate: KubeObject) =>
     [candidate.apiVersion, candidate.kind, candidate.metadata.namespace, candidate.metadata.name].join();
-  if (editedObject === undefined || extraObjects.length > 0 || identity(editedObject) !== identity(object))
+  if (editedObject === undefined || extraObjects.length > 0 || identityOf(editedObject) !== identityOf(object))
     throw new KubectlError(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',
     );

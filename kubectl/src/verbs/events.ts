@@ -1,7 +1,7 @@
 import { type Event, eventKind } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { resolveKinds } from '../discovery.js';
-import { eventAge, oldestFirst } from '../events.js';
+import { eventAge, sortOldestFirst } from '../events.js';
 import { createTableFormatter } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 
@@ -37,7 +37,7 @@ export const events: Verb = {
         new AbortController().signal,
       ))
         if (type === 'ADDED' || type === 'MODIFIED') print([object]);
-    } else if (print(oldestFirst(items)) === 0)
+    } else if (print(sortOldestFirst(items)) === 0)
       session.warn(
         namespace === undefined ? 'No events found.' : `No events found in ${namespace} namespace.`,
       );

@@ -2,7 +2,7 @@ import { ApiError, isKubeObject, isObject, type KindInfo, objectPath, parseExact
 import { KubectlError, RefusedError } from '../contract.js';
 import { ignoreNotFound, isStatus } from '../errors.js';
 import { fileFlag, treeFlags } from '../manifests.js';
-import { listPrinter, type Printer } from '../printers.js';
+import { createListPrinter, type Printer } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 import { sortedBy } from '../sort.js';
 import { asTable, type Table, tableAccept, tableFormat } from '../table.js';
@@ -47,7 +47,7 @@ export const get: Verb = {
     }
     const raw = args.text('raw');
     if (raw !== undefined) return printRaw(session, raw);
-    const printer = listPrinter(context.terminal, args);
+    const printer = createListPrinter(context.terminal, args);
     if (args.text('template') && args.isEnabled('show-labels'))
       throw new RefusedError('--show-labels with --template');
     if (printer !== undefined && args.isEnabled('show-labels'))
@@ -104,8 +104,8 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
       previousTable.table = { ...table, rows: [...previousTable.table.rows, ...table.rows] };
     else tables.push({ kind: target.kind, table });
   });
-  const nonEmpty = tables.filter(({ table }) => table.rows.length > 0);
-  await session.tryEach([...nonEmpty.entries()], async ([index, { kind, table }]) => {
+  const nonEmptyTables = tables.filter(({ table }) => table.rows.length > 0);
+  await session.tryEach([...nonEmptyTables.entries()], async ([index, { kind, table }]) => {
     const rows = table.rows.length > 1 ? sortedBy(args.text('sort-by'), table.rows) : table.rows;
     if (index > 0 && !args.isEnabled('no-headers')) session.print('');
     for (const line of tableFormat(
@@ -115,7 +115,7 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
     )({ ...table, rows }))
       session.print(line);
   });
-  if (nonEmpty.length === 0)
+  if (nonEmptyTables.length === 0)
     reportNoResources(
       session,
       targets.every(({ kind }) => kind.namespaced),
@@ -151,13 +151,13 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
   // Reports NotFound for a named object. The list below would just be empty.
   if (name !== undefined) await readTarget(session, target);
   const fieldSelector = name === undefined ? target.fieldSelector : `metadata.name=${name}`;
-  const listed = { kind, namespace, labelSelector, fieldSelector };
+  const listTarget = { kind, namespace, labelSelector, fieldSelector };
   const initialList = await (printer === undefined
-    ? readTable(session, listed).then((table) => ({
+    ? readTable(session, listTarget).then((table) => ({
         ...table,
         rows: sortedBy(session.args.text('sort-by'), table.rows),
       }))
-    : readTarget(session, listed));
+    : readTarget(session, listTarget));
   if (!session.args.isEnabled('watch-only')) show(initialList);
   const query = {
     labelSelector,

@@ -27,13 +27,13 @@ export const logs: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const inline = args.positionals[1];
+    const containerArgument = args.positionals[1];
     if (args.positionals.length > 2) throw new KubectlError('logs takes a pod, and at most one container');
-    if (args.isEnabled('all-containers') && (inline ?? args.text('container')))
+    if (args.isEnabled('all-containers') && (containerArgument ?? args.text('container')))
       throw new KubectlError(
-        `--all-containers=true should not be specified with container name ${inline ?? args.text('container')}`,
+        `--all-containers=true should not be specified with container name ${containerArgument ?? args.text('container')}`,
       );
-    if (inline && args.text('container'))
+    if (containerArgument && args.text('container'))
       throw new KubectlError('only one of -c or an inline [CONTAINER] arg is allowed');
     if ((args.durationMs('since') ?? 0) < 0) throw new KubectlError('--since must be greater than 0');
     if ((args.integer('tail') ?? 0) < -1)

@@ -32,10 +32,10 @@ export const patch: Verb = {
           `application/strategic-merge-patch+json is not supported by ${apiVersion}, Kind=${kind}: ${error.message}`,
         );
       });
-      const isSame = deepEqual(patchResult.object, target.object);
+      const isUnchanged = deepEqual(patchResult.object, target.object);
       const kind =
         patchResult.object.kind === 'Scale' ? { ...target.kind, kind: 'Scale', group: 'autoscaling' } : target.kind;
-      session.reportWithoutDryRunNote({ ...patchResult, kind }, isSame ? 'patched (no change)' : 'patched');
+      session.reportWithoutDryRunNote({ ...patchResult, kind }, isUnchanged ? 'patched (no change)' : 'patched');
     });
   },
 };

@@ -28,7 +28,7 @@ export const replace: Verb = {
 async function replaceObject(session: Session, { kind, object }: ObjectWithKind): Promise<void> {
   const { namespace, name, resourceVersion } = object.metadata;
   requireName(name);
-  const live = resourceVersion
+  const liveObject = resourceVersion
     ? object
     : await session.client
         .for(kind)
@@ -38,7 +38,7 @@ async function replaceObject(session: Session, { kind, object }: ObjectWithKind)
           if (!(error instanceof ApiError)) throw error;
           return undefined;
         });
-  const metadata = { ...object.metadata, resourceVersion: live?.metadata.resourceVersion ?? '' };
+  const metadata = { ...object.metadata, resourceVersion: liveObject?.metadata.resourceVersion ?? '' };
   session.report(await session.write('PUT', { kind, object: { ...object, metadata } }), 'replaced');
 }
 

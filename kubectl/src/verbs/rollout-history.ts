@@ -37,10 +37,10 @@ export const rolloutHistory: Verb = {
 
 function templateOf({ kind, object }: ObjectWithKind, { object: revision }: Revision) {
   const cause = revision.metadata.annotations?.[changeCauseKey];
-  const note = cause ? { spec: { template: { metadata: { annotations: { [changeCauseKey]: cause } } } } } : {};
+  const changeCausePatch = cause ? { spec: { template: { metadata: { annotations: { [changeCauseKey]: cause } } } } } : {};
   const { spec }: Partial<ReplicaSet> =
     kind.kind === 'Deployment'
-      ? strategicMergePatch(kind.schema, revision, note)
+      ? strategicMergePatch(kind.schema, revision, changeCausePatch)
       : strategicMergePatch(kind.schema, object, revision.data);
   return spec?.template;
 }

@@ -11,14 +11,14 @@ export const setImage: Verb = {
   flags: [...targetFlags, '--record', ...writeFlags],
   async run(session) {
     const [objectArgs, changes] = splitObjectsAndChanges(session.args.positionals, 'image');
-    const images = new Map(changes.map((change) => splitKeyValue(change, 'image')));
-    if (images.size === 0) throw new KubectlError('at least one image update is required');
-    if (images.size > 1 && images.has('*'))
+    const imageByContainer = new Map(changes.map((change) => splitKeyValue(change, 'image')));
+    if (imageByContainer.size === 0) throw new KubectlError('at least one image update is required');
+    if (imageByContainer.size > 1 && imageByContainer.has('*'))
       throw new KubectlError(
         'all containers are already specified by *, but saw more than one container_name=container_image pairs',
       );
     const change = (containers: Container[]) => {
-      for (const [name, image] of images) {
+      for (const [name, image] of imageByContainer) {
         const matchingContainers = containers.filter((container) => name === '*' || container.name === name);
         if (matchingContainers.length === 0)
           session.errors.push(new KubectlError(`error: unable to find container named "${name}"`));

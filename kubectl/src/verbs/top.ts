@@ -29,13 +29,13 @@ export const topNode: Verb = {
   flags,
   async run(session) {
     const { args } = session;
-    const measured = await readMetrics(session, 'nodes');
+    const metrics = await readMetrics(session, 'nodes');
     const fieldSelector = args.positionals[0] && `metadata.name=${args.positionals[0]}`;
     const { items } = await session.client
       .for<Node>(nodeKind)
       .list({ labelSelector: args.text('selector'), fieldSelector });
     const rows = items.map(({ metadata: { name }, status }) => {
-      const usage = measured.find(({ metadata }) => metadata.name === name)?.usage;
+      const usage = metrics.find(({ metadata }) => metadata.name === name)?.usage;
       const sum = total([usage ?? {}]);
       const share = (resource: keyof Usage) =>
         `${Math.floor((100 * sum[resource]) / quantityValue(status?.allocatable?.[resource]))}%`;
@@ -53,13 +53,13 @@ export const topPod: Verb = {
   async run(session) {
     const { args } = session;
     const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
-    const measured = await readMetrics(
+    const metrics = await readMetrics(
       session,
       namespace === undefined ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`,
     );
-    if (measured.length === 0) return reportNoResources(session);
+    if (metrics.length === 0) return reportNoResources(session);
     const firstColumn = namespace === undefined ? 0 : 1;
-    const rows = measured.flatMap(({ metadata, containers = [] }) => {
+    const rows = metrics.flatMap(({ metadata, containers = [] }) => {
       const buildRow = (names: readonly string[], usages: readonly Usage[]) => {
         const sum = total(usages);
         return {

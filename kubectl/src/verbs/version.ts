@@ -10,16 +10,16 @@ export const version: Verb = {
   async run(session) {
     if (session.args.positionals.length > 0)
       throw new KubectlError(`extra arguments: [${session.args.positionals.join(' ')}]`);
-    const output = session.args.text('output');
-    if (output && output !== 'yaml' && output !== 'json')
+    const outputFormat = session.args.text('output');
+    if (outputFormat && outputFormat !== 'yaml' && outputFormat !== 'json')
       throw new KubectlError("--output must be 'yaml' or 'json'");
     const gitVersion = `the built-in kubectl of kubelab ${session.context.version}`;
-    if (!output) session.print(`Client Version: ${gitVersion}`);
+    if (!outputFormat) session.print(`Client Version: ${gitVersion}`);
     const serverVersion = session.args.isEnabled('client')
       ? undefined
       : await session.send({ method: 'GET', path: '/version' });
     const versions = { clientVersion: { gitVersion }, serverVersion };
-    if (output) session.print(output === 'json' ? JSON.stringify(versions, null, 2) : `${yamlOutput(versions)}\n`);
+    if (outputFormat) session.print(outputFormat === 'json' ? JSON.stringify(versions, null, 2) : `${yamlOutput(versions)}\n`);
     else if (isObject(serverVersion)) session.print(`Server Version: ${serverVersion.gitVersion}`);
   },
 };

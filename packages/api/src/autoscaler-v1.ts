@@ -70,9 +70,9 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
     const fields: JsonObject = {};
     for (const name of v1FieldNames) {
       const value = v1Fields[name.replace('*', side)];
-      const [outer = '', innerKey] = v2PathByV1Field[name].replace('*', side).split('.');
+      const [outerKey = '', innerKey] = v2PathByV1Field[name].replace('*', side).split('.');
       if (value !== undefined)
-        fields[outer] = innerKey === undefined ? value : { ...fieldsOf(fields[outer]), [innerKey]: value };
+        fields[outerKey] = innerKey === undefined ? value : { ...fieldsOf(fields[outerKey]), [innerKey]: value };
     }
     if (side === 'target') fields.target = withType(fieldsOf(fields.target));
     metric[source] = fields;
@@ -138,9 +138,9 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = fieldsOf(object.spec);
   const { currentCPUUtilizationPercentage: currentCpu, ...status } = fieldsOf(object.status);
   const textOf = (name: string) => object.metadata.annotations?.[prefix + name] ?? 'null';
-  const metricsOf = (name: string, side: Side) =>
+  const parseMetrics = (name: string, side: Side) =>
     listOf(JSON.parse(textOf(name))).map((v1Metric) => metricFromV1(v1Metric, side));
-  const metrics = decodeAnnotation('MetricSpec', () => metricsOf('metrics', 'target'));
+  const metrics = decodeAnnotation('MetricSpec', () => parseMetrics('metrics', 'target'));
   if (typeof target === 'number' || metrics.length === 0)
     metrics.push(cpuMetric(typeof target === 'number' ? target : undefined));
   const [behavior] = decodeAnnotation('HorizontalPodAutoscalerBehavior', () =>
@@ -150,7 +150,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
       ),
     ]),
   );
-  const metricStatuses = decodeAnnotation('MetricStatus', () => metricsOf('current-metrics', 'current'));
+  const metricStatuses = decodeAnnotation('MetricStatus', () => parseMetrics('current-metrics', 'current'));
   if (metricStatuses.length === 0 && currentCpu !== undefined)
     metricStatuses.push({
       type: 'Resource',

@@ -1,5 +1,5 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
-import { knowsField } from './features.js';
+import { versionHasField } from './features.js';
 import { base64Error, MismatchError, quantityError, timeError } from './go/decode-errors.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
@@ -31,23 +31,23 @@ const schemaUnions: ReadonlySet<string> = new Set([
 export function decodeAs(
   typeName: string,
   value: unknown,
-  label: string,
+  errorPrefix: string,
   cluster?: Versioned,
 ): Decoded<JsonObject> {
-  const decoder = new Decoder(label, cluster);
+  const decoder = new Decoder(errorPrefix, cluster);
   try {
     return { object: decoder.decodeStruct(typeName, value, ''), unknownFields: decoder.unknownFields };
   } catch (error) {
-    throw error instanceof MismatchError ? statusErrors.badRequest(`${label}: ${error.text}`) : error;
+    throw error instanceof MismatchError ? statusErrors.badRequest(`${errorPrefix}: ${error.text}`) : error;
   }
 }
 
 /** Decodes an object of a kind. apiVersion and kind are added if they are missing, and checked otherwise. */
 export function decodeObject(kind: KindInfo, value: unknown, cluster?: Versioned): Decoded<KubeObject> {
   const version = groupVersionOf(kind);
-  const label = `${kind.kind} in version "${kind.version}"`;
+  const errorPrefix = `${kind.kind} in version "${kind.version}"`;
   if (!isObject(value))
-    throw statusErrors.badRequest(`${label} cannot be handled as a ${kind.kind}: expected an object`);
+    throw statusErrors.badRequest(`${errorPrefix} cannot be handled as a ${kind.kind}: expected an object`);
   const typeMeta = { apiVersion: value.apiVersion || version, kind: value.kind || kind.kind };
   if (kind.custom !== undefined && typeof typeMeta.kind === 'string' && typeMeta.kind !== kind.kind) {
     const name =
@@ -62,7 +62,7 @@ export function decodeObject(kind: KindInfo, value: unknown, cluster?: Versioned
   const { object, unknownFields } = decodeAs(
     kind.schema,
     { ...value, ...typeMeta },
-    `${label} cannot be handled as a ${kind.kind}`,
+    `${errorPrefix} cannot be handled as a ${kind.kind}`,
     cluster,
   );
   const metadata = isObject(object.metadata) ? object.metadata : {};
@@ -90,13 +90,13 @@ function decodeCustom(
   apiVersion: string,
   kind: string,
 ): Decoded<KubeObject> {
-  const label = `${kind} in version "${apiVersion.split('/').at(-1)}" cannot be handled as a ${kind}`;
-  const { object, unknownFields } = decodeAs(metadataSchema, value.metadata ?? {}, label);
+  const errorPrefix = `${kind} in version "${apiVersion.split('/').at(-1)}" cannot be handled as a ${kind}`;
+  const { object, unknownFields } = decodeAs(metadataSchema, value.metadata ?? {}, errorPrefix);
   const name = typeof object.name === 'string' ? object.name : '';
   const decoded: KubeObject = { ...deepClone(value), apiVersion, kind, metadata: { ...object, name } };
   const [firstError] = custom.undecodable?.(decoded) ?? [];
   if (firstError !== undefined)
-    throw statusErrors.badRequest(`${label}: ${firstError.field}: ${firstError.message}`);
+    throw statusErrors.badRequest(`${errorPrefix}: ${firstError.field}: ${firstError.message}`);
   const prunedFields = custom.prune(decoded);
   return {
     object: decoded,
@@ -108,12 +108,12 @@ const metadataSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 class Decoder {
   readonly unknownFields: string[] = [];
-  readonly #label: string;
+  readonly #errorPrefix: string;
   readonly #cluster: Versioned | undefined;
 
-  constructor(label: string, cluster: Versioned | undefined) {
+  constructor(errorPrefix: string, cluster: Versioned | undefined) {
     this.#cluster = cluster;
-    this.#label = label;
+    this.#errorPrefix = errorPrefix;
   }
 
   decodeStruct(typeName: string, value: unknown, path: string): JsonObject {
@@ -123,7 +123,7 @@ class Decoder {
     for (const name in value) {
       const rawValue = value[name];
       let field = fields.get(name);
-      if (field && this.#cluster && !knowsField(this.#cluster, typeName, field)) field = undefined;
+      if (field && this.#cluster && !versionHasField(this.#cluster, typeName, field)) field = undefined;
       // Fast path for strings, the most common fields: they cannot fail, so no error path is built.
       if (typeof rawValue === 'string' && field?.type.is === 'scalar' && field.type.scalar === 'string') {
         result[name] = rawValue;
@@ -180,11 +180,11 @@ class Decoder {
         return this.#scalar(type.scalar, value);
       case 'list':
         if (!Array.isArray(value)) throw new MismatchError(type, value);
-        return value.map((item, at) => this.#item(type.of, item, `${path}[${at}]`));
+        return value.map((item, at) => this.#decodeItem(type.of, item, `${path}[${at}]`));
       case 'map': {
         if (!isObject(value)) throw new MismatchError(type, value);
         const map: JsonObject = {};
-        for (const key in value) setField(map, key, this.#item(type.of, value[key], `${path}.${key}`));
+        for (const key in value) setField(map, key, this.#decodeItem(type.of, value[key], `${path}.${key}`));
         return map;
       }
       case 'object':
@@ -195,7 +195,7 @@ class Decoder {
   }
 
   /** A null in a list or map becomes the zero value of its type: `data: {a: }` contains an empty string. */
-  #item(type: FieldType, value: unknown, path: string): unknown {
+  #decodeItem(type: FieldType, value: unknown, path: string): unknown {
     return this.#decodeValue(type, value ?? zeroOf(type), path);
   }
 
@@ -206,33 +206,33 @@ class Decoder {
       case 'any':
         return value;
       case 'string':
-        if (typeof value !== 'string') throw mismatch(type, value);
+        if (typeof value !== 'string') throw scalarMismatchError(type, value);
         return value;
       case 'bytes': {
-        if (typeof value !== 'string') throw mismatch(type, value);
+        if (typeof value !== 'string') throw scalarMismatchError(type, value);
         const bytes = canonicalBase64(value);
         if (bytes === undefined) throw this.#badRequest(base64Error(value));
         return bytes;
       }
       case 'time':
       case 'microTime': {
-        if (typeof value !== 'string') throw mismatch(type, value);
+        if (typeof value !== 'string') throw scalarMismatchError(type, value);
         const time = canonicalTime(value, type === 'microTime');
         if (time === undefined || (type === 'microTime' && !/\.\d{6}\D/.test(value)))
           throw this.#badRequest(timeError(value, type));
         return time;
       }
       case 'boolean':
-        if (typeof value !== 'boolean') throw mismatch(type, value);
+        if (typeof value !== 'boolean') throw scalarMismatchError(type, value);
         return value;
       case 'number':
-        if (typeof value !== 'number') throw mismatch(type, value);
+        if (typeof value !== 'number') throw scalarMismatchError(type, value);
         return value;
       case 'int32':
       case 'int64': {
         const limit = type === 'int32' ? 2 ** 31 : 2 ** 63;
         if (typeof value !== 'number' || !Number.isInteger(value) || value >= limit || value < -limit)
-          throw mismatch(type, value);
+          throw scalarMismatchError(type, value);
         return value;
       }
       case 'quantity':
@@ -252,11 +252,11 @@ class Decoder {
   }
 
   #badRequest(text: string) {
-    return statusErrors.badRequest(`${this.#label}: ${text}`);
+    return statusErrors.badRequest(`${this.#errorPrefix}: ${text}`);
   }
 }
 
-function mismatch(scalar: ScalarType, value: unknown): MismatchError {
+function scalarMismatchError(scalar: ScalarType, value: unknown): MismatchError {
   return new MismatchError({ is: 'scalar', scalar }, value);
 }
 

@@ -214,13 +214,13 @@ function defaultPodSpec(spec: Partial<PodSpec>): void {
   spec.securityContext ??= {};
   if (spec.serviceAccountName !== undefined) spec.serviceAccount ??= spec.serviceAccountName;
   else if (spec.serviceAccount !== undefined) spec.serviceAccountName = spec.serviceAccount;
-  for (const item of [
+  for (const container of [
     ...(spec.initContainers ?? []),
     ...(spec.containers ?? []),
     ...(spec.ephemeralContainers ?? []),
   ])
-    defaultContainer(item);
-  for (const item of spec.volumes ?? []) defaultVolume(item);
+    defaultContainer(container);
+  for (const volume of spec.volumes ?? []) defaultVolume(volume);
 }
 
 /**
@@ -236,38 +236,38 @@ function defaultPodOnlyFields(spec: PodSpec): void {
   }
 }
 
-function defaultContainer(item: Container): void {
-  item.terminationMessagePath ??= '/dev/termination-log';
-  item.terminationMessagePolicy ??= 'File';
-  item.imagePullPolicy ??= defaultPullPolicy(item.image);
-  item.resources ??= {};
-  for (const port of item.ports ?? []) port.protocol ??= 'TCP';
-  for (const env of item.env ?? []) {
+function defaultContainer(container: Container): void {
+  container.terminationMessagePath ??= '/dev/termination-log';
+  container.terminationMessagePolicy ??= 'File';
+  container.imagePullPolicy ??= defaultPullPolicy(container.image);
+  container.resources ??= {};
+  for (const port of container.ports ?? []) port.protocol ??= 'TCP';
+  for (const env of container.env ?? []) {
     if (env.valueFrom?.fieldRef !== undefined) env.valueFrom.fieldRef.apiVersion ??= 'v1';
   }
-  for (const declaredProbe of [item.livenessProbe, item.readinessProbe, item.startupProbe])
+  for (const declaredProbe of [container.livenessProbe, container.readinessProbe, container.startupProbe])
     if (declaredProbe !== undefined) defaultProbe(declaredProbe);
-  for (const handler of [item.lifecycle?.postStart, item.lifecycle?.preStop])
+  for (const handler of [container.lifecycle?.postStart, container.lifecycle?.preStop])
     defaultHttpGet(handler?.httpGet);
 }
 
 const pathPart = '[a-z\\d]+(([._]|__|-+)[a-z\\d]+)*';
-const latestImage = new RegExp(
+const latestImagePattern = new RegExp(
   `^([\\w.:[\\]-]+/)?${pathPart}(/${pathPart})*(:latest(@\\w+:[\\da-f]{32,})?)?$`,
 );
 
 /** `Always` if a well-formed name has the tag `latest`, or neither a tag nor a digest. */
 export function defaultPullPolicy(image = ''): string {
-  return image.length <= 255 && latestImage.test(image) ? 'Always' : 'IfNotPresent';
+  return image.length <= 255 && latestImagePattern.test(image) ? 'Always' : 'IfNotPresent';
 }
 
-function defaultProbe(item: Probe): void {
-  item.timeoutSeconds ??= 1;
-  item.periodSeconds ??= 10;
-  item.successThreshold ??= 1;
-  item.failureThreshold ??= 3;
-  defaultHttpGet(item.httpGet);
-  if (item.grpc !== undefined) item.grpc.service ??= '';
+function defaultProbe(probe: Probe): void {
+  probe.timeoutSeconds ??= 1;
+  probe.periodSeconds ??= 10;
+  probe.successThreshold ??= 1;
+  probe.failureThreshold ??= 3;
+  defaultHttpGet(probe.httpGet);
+  if (probe.grpc !== undefined) probe.grpc.service ??= '';
 }
 
 function defaultHttpGet(action: { path?: string; scheme?: string } | undefined): void {
@@ -279,13 +279,13 @@ function defaultHttpGet(action: { path?: string; scheme?: string } | undefined):
 /** Mode 0644. */
 const defaultFileMode = 420;
 
-function defaultVolume(item: Volume): void {
-  const sources = Object.keys(item).filter((key) => key !== 'name');
-  if (sources.length === 0) item.emptyDir = {};
-  for (const source of [item.secret, item.configMap, item.downwardAPI, item.projected])
+function defaultVolume(volume: Volume): void {
+  const sources = Object.keys(volume).filter((key) => key !== 'name');
+  if (sources.length === 0) volume.emptyDir = {};
+  for (const source of [volume.secret, volume.configMap, volume.downwardAPI, volume.projected])
     if (source !== undefined) source.defaultMode ??= defaultFileMode;
-  if (isObject(item)) applyTypeDefaults('io.k8s.api.core.v1.Volume', item);
-  for (const source of item.projected?.sources ?? []) {
+  if (isObject(volume)) applyTypeDefaults('io.k8s.api.core.v1.Volume', volume);
+  for (const source of volume.projected?.sources ?? []) {
     if (source.serviceAccountToken !== undefined) source.serviceAccountToken.expirationSeconds ??= 3600;
   }
 }

@@ -22,8 +22,8 @@ export interface Feature {
   readonly fields?: string;
 }
 
-const never = Number.POSITIVE_INFINITY;
-const alphaFeature: Feature = { since: never };
+const neverVersion = Number.POSITIVE_INFINITY;
+const alphaFeature: Feature = { since: neverVersion };
 
 /**
  * All differences between the supported Kubernetes versions. The names are those of Kubernetes' feature
@@ -146,8 +146,8 @@ const table = {
   StorageVersionMigrator: { since: 37, kinds: ['StorageVersionMigration'] },
   VolumeLimitScaling: { since: 37, fields: 'CSIDriverSpec.preventPodSchedulingIfMissing' },
 
-  ContainerStopSignals: { since: never, fields: 'Lifecycle.stopSignal' },
-  CoordinatedLeaderElection: { since: never, fields: 'LeaseSpec.preferredHolder LeaseSpec.strategy' },
+  ContainerStopSignals: { since: neverVersion, fields: 'Lifecycle.stopSignal' },
+  CoordinatedLeaderElection: { since: neverVersion, fields: 'LeaseSpec.preferredHolder LeaseSpec.strategy' },
 
   ChangeContainerStatusOnKubeletRestart: { until: 34 },
   DynamicKubeletConfig: { until: 21, fields: 'NodeSpec.configSource NodeStatus.config' },
@@ -159,13 +159,13 @@ const table = {
 export type FeatureName = keyof typeof table;
 export const features: Readonly<Record<FeatureName, Feature>> = table;
 
-export function isOn(cluster: Versioned, { since = 0, until = never, isEarly }: Feature): boolean {
+export function isFeatureEnabled(cluster: Versioned, { since = 0, until = neverVersion, isEarly }: Feature): boolean {
   const minor = minorOf(cluster);
   return (isEarly === true || minor >= since) && minor <= until;
 }
 
 export function hasFeature(cluster: Versioned, name: FeatureName): boolean {
-  return isOn(cluster, features[name]);
+  return isFeatureEnabled(cluster, features[name]);
 }
 
 /**
@@ -192,8 +192,8 @@ export function featureOf(name: string): Feature | undefined {
 
 /** Returns the feature that gates a field, or undefined if the field is not gated. */
 export function featureOfField(typeName: string, { name, since }: Field): Feature | undefined {
-  const listed = featureOf(`${typeName.slice(typeName.lastIndexOf('.') + 1)}.${name}`);
-  return listed ?? (since === undefined ? undefined : alphaFeature);
+  const listedFeature = featureOf(`${typeName.slice(typeName.lastIndexOf('.') + 1)}.${name}`);
+  return listedFeature ?? (since === undefined ? undefined : alphaFeature);
 }
 
 export const isAlphaField = (typeName: string, field: Field): boolean =>
@@ -203,7 +203,7 @@ export const isAlphaField = (typeName: string, field: Field): boolean =>
  * Whether the field exists in the cluster's Kubernetes version. An existing field is still dropped if its
  * feature is disabled.
  */
-export function knowsField(cluster: Versioned, typeName: string, field: Field): boolean {
+export function versionHasField(cluster: Versioned, typeName: string, field: Field): boolean {
   if (field.since === undefined || field.since <= minorOf(cluster)) return true;
   return featureOfField(typeName, field)?.isEarly === true;
 }

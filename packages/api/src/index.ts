@@ -4,13 +4,13 @@ export { fromStored, toStored } from './convert.js';
 export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';
-export { type FeatureName, hasFeature, isAlphaField, isEnforced, knowsField } from './features.js';
+export { type FeatureName, hasFeature, isAlphaField, isEnforced, versionHasField } from './features.js';
 export type * from './generated/types.js';
 export { base64Error, goKindOf, jsonTypeOf } from './go/decode-errors.js';
 export { jsonSyntaxError } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export { goJson } from './json/go-json.js';
-export { interned } from './json/interned.js';
+export { internString } from './json/interned.js';
 export * from './json/json.js';
 export { type JsonPath, jsonPathText, parseJsonPath, parseJsonPathTemplate } from './json/json-path.js';
 export { JsonPathError } from './json/json-path-syntax.js';
@@ -23,7 +23,7 @@ export { roundResources } from './normalize/round-resources.js';
 export { atomicFields } from './patch/atomic.js';
 export {
   decodeIntent,
-  isUntypedIntent,
+  isIntentSchemaError,
   undeclaredFieldsMessage,
   untypedIntentError,
 } from './patch/declared.js';
@@ -50,7 +50,7 @@ export * from './selectors/selectors.js';
 export { aggregatedRules } from './shared/aggregation.js';
 export { templateGenerationAnnotation } from './shared/daemon-set.js';
 export * from './shared/declared-features.js';
-export { hasForeignKubelet, joinConfig } from './shared/foreign-kubelet.js';
+export { hasForeignKubelet, joinConfigMap } from './shared/foreign-kubelet.js';
 export { isHollowEndpoint } from './shared/hollow-endpoint.js';
 export * from './shared/host-ports.js';
 export * from './shared/pod-references.js';
@@ -76,7 +76,7 @@ export {
   withReservation,
 } from './shared/resource-claims.js';
 export { isDeploymentSettled, type RolloutStage, rolloutProgress, rolloutStage } from './shared/rollout.js';
-export { minorInRecord, storeRecord } from './shared/store-record.js';
+export { kubernetesMinorInRecord, storeRecord } from './shared/store-record.js';
 export * from './shared/streams.js';
 export { apiError, fieldErrors, statusErrors } from './status-errors.js';
 export { isCaBundle } from './validate/client-config.js';
@@ -84,7 +84,7 @@ export { reviewSelectorErrors } from './validate/cluster/reviews.js';
 export {
   annotationErrors,
   labelErrors,
-  nameDetails,
+  nameFormatMessages,
 } from './validate/common.js';
 export {
   labelValue as labelValueDetails,

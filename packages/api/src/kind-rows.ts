@@ -46,7 +46,7 @@ function withRbacVerbs(subresource: SubresourceInfo): SubresourceInfo {
 }
 
 /** Combines the KindFacts of `built-in/` with the data imported from Kubernetes' OpenAPI documents. */
-export function kindRows(): (KindRow & Partial<KindInfo>)[] {
+export function buildKindRows(): (KindRow & Partial<KindInfo>)[] {
   const linesByKind = new Map(resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]));
   return kindFacts.flatMap(({ apiVersion, ...facts }) => {
     const line = linesByKind.get(`${apiVersion} ${facts.kind}`);

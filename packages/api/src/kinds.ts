@@ -1,9 +1,9 @@
 // The registry of built-in kinds, with lookups by kind, resource and short name.
 
 import type { KindInfo, SubresourceInfo } from './contract.js';
-import { featureOf, isOn } from './features.js';
+import { featureOf, isFeatureEnabled } from './features.js';
 import type { CustomResourceDefinitionVersion } from './generated/types.js';
-import { kindRows } from './kind-rows.js';
+import { buildKindRows } from './kind-rows.js';
 import type { Versioned } from './version.js';
 
 const allVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'] as const;
@@ -45,15 +45,15 @@ const coreKind = (kind: string, resource: string, overrides: Partial<KindInfo> =
 const review = (group: string, kind: string, resource: string, namespaced = false) =>
   defineKind({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
 
-const listed = kindRows().map(defineKind);
+const builtInKinds = buildKindRows().map(defineKind);
 
 /** The built-in kinds that are stored in etcd, across all supported Kubernetes versions. */
-export const kinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs === undefined);
+export const kinds: readonly KindInfo[] = builtInKinds.filter((kind) => kind.storedAs === undefined);
 
 /** Whether the cluster's Kubernetes version serves this built-in kind. */
 export function servesKind(cluster: Versioned, { kind }: KindInfo): boolean {
   const feature = featureOf(kind);
-  return feature === undefined || isOn(cluster, feature);
+  return feature === undefined || isFeatureEnabled(cluster, feature);
 }
 
 /** The stored kinds that the cluster's Kubernetes version serves. */
@@ -91,7 +91,7 @@ function storedKind(name: string): KindInfo {
  * Kinds that are served by converting from another stored version: HorizontalPodAutoscaler in autoscaling/v1
  * and Event in events.k8s.io.
  */
-export const viewKinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs !== undefined);
+export const viewKinds: readonly KindInfo[] = builtInKinds.filter((kind) => kind.storedAs !== undefined);
 
 /** Review kinds, such as SubjectAccessReview. The apiserver evaluates them but does not store them. */
 export const reviewKinds: readonly KindInfo[] = [

@@ -1,7 +1,7 @@
 // The type registry: the fields of each API type, as decoding, defaulting and patching need them.
 
 import { schema as table } from './generated/schema.js';
-import { interned } from './json/interned.js';
+import { internString } from './json/interned.js';
 
 export type ScalarType =
   | 'string'
@@ -73,11 +73,11 @@ const emptyType: ObjectType = new Map();
 export function objectType(name: string): ObjectType {
   const cachedType = parsed.get(name);
   if (cachedType !== undefined) return cachedType;
-  const make = lazyTypes.get(name);
-  if (make !== undefined) {
-    const made = make();
-    parsed.set(name, made);
-    return made;
+  const buildType = lazyTypes.get(name);
+  if (buildType !== undefined) {
+    const builtType = buildType();
+    parsed.set(name, builtType);
+    return builtType;
   }
   const text = table[name];
   if (text === undefined) return emptyType;
@@ -98,8 +98,8 @@ export function hasType(name: string): boolean {
 }
 
 /** Adds a type of a custom resource. Its name must be unique. */
-export function defineType(name: string, make: () => ObjectType): void {
-  lazyTypes.set(name, make);
+export function defineType(name: string, buildType: () => ObjectType): void {
+  lazyTypes.set(name, buildType);
 }
 
 export function unregisterTypes(names: readonly string[]): void {
@@ -111,11 +111,11 @@ export function unregisterTypes(names: readonly string[]): void {
 
 function parseField(line: string): Field {
   const [name = '', type = 'any', ...options] = line.split(' ');
-  const option = (prefix: string) =>
+  const optionValue = (prefix: string) =>
     options.find((option) => option.startsWith(`${prefix}=`))?.slice(prefix.length + 1);
-  const mapKeys = option('map')?.split(',').map(interned) ?? [];
+  const mapKeys = optionValue('map')?.split(',').map(internString) ?? [];
   return {
-    name: interned(name),
+    name: internString(name),
     type: parseType(type),
     required: options.includes('required'),
     listType:
@@ -127,17 +127,17 @@ function parseField(line: string): Field {
             ? 'atomic'
             : undefined,
     mapKeys,
-    mergeKey: option('merge'),
-    strategies: option('strategy')?.split(',') ?? [],
-    since: Number(option('since')) || undefined,
-    requiredIn: option('requiredIn')?.split(',').map(Number),
+    mergeKey: optionValue('merge'),
+    strategies: optionValue('strategy')?.split(',') ?? [],
+    since: Number(optionValue('since')) || undefined,
+    requiredIn: optionValue('requiredIn')?.split(',').map(Number),
   };
 }
 
 function parseType(text: string): FieldType {
   if (text.startsWith('[]')) return { is: 'list', of: parseType(text.slice(2)) };
   if (text.startsWith('{}')) return { is: 'map', of: parseType(text.slice(2)) };
-  if (text.startsWith('@')) return { is: 'object', name: interned(text.slice(1)) };
+  if (text.startsWith('@')) return { is: 'object', name: internString(text.slice(1)) };
   return { is: 'scalar', scalar: scalars.find((scalar) => scalar === text) ?? 'any' };
 }
 

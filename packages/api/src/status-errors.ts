@@ -96,9 +96,9 @@ export const statusErrors = {
   invalid: (kind: Pick<KindInfo, 'group' | 'kind'>, name: string, errors: readonly FieldError[]) => {
     const messages = [...new Set(errors.map((error) => `${error.field}: ${error.message}`))];
     const text = messages.length === 1 ? (messages[0] ?? '') : `[${messages.join(', ')}]`;
-    const label = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`;
+    const qualifiedKind = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`;
     const causes = errors.map(({ reason, field, message }) => ({ reason, message, field }));
-    return apiError('Invalid', `${label} "${name}" is invalid: ${text}`, {
+    return apiError('Invalid', `${qualifiedKind} "${name}" is invalid: ${text}`, {
       details: {
         ...(name === '' ? {} : { name }),
         ...(kind.group === '' ? {} : { group: kind.group }),

@@ -23,10 +23,10 @@ export const gitVersionOf = (cluster: Versioned): string => `${releaseOf(cluster
  * other texts, and for versions that kubelab does not support.
  */
 export function parseVersion(text: string): KubernetesVersion | undefined {
-  const [, digits, lenient] = /^v?1\.(\d+)(?:\.(?:\d+|x))?(-lenient)?$/.exec(text.trim()) ?? [];
+  const [, digits, lenientSuffix] = /^v?1\.(\d+)(?:\.(?:\d+|x))?(-lenient)?$/.exec(text.trim()) ?? [];
   const minor = Number(digits);
   return minor >= oldestMinor && minor <= newestMinor
-    ? { minor, isStrict: lenient === undefined }
+    ? { minor, isStrict: lenientSuffix === undefined }
     : undefined;
 }
 

@@ -223,8 +223,8 @@ t.test('applying defaults twice gives the same result', async (t) => {
     [namespaceKind, { metadata: { name: 'n' } }],
   ] as const;
   for (const [kind, body] of bodies) {
-    const once = decodeWithDefaults(kind, body);
-    t.strictSame(decodeWithDefaults(kind, structuredClone(once)), once, kind.kind);
+    const defaultedOnce = decodeWithDefaults(kind, body);
+    t.strictSame(decodeWithDefaults(kind, structuredClone(defaultedOnce)), defaultedOnce, kind.kind);
   }
 });
 

@@ -34,8 +34,8 @@ t.test('every kind and every list has a description', (t) => {
 });
 
 t.test('every field has a description, unless it occurs only within alpha fields', (t) => {
-  const nested = new Set(fields.map(({ field }) => innerType(field.type)));
-  const used = new Set(typeNames.filter((type) => !nested.has(type)));
+  const nestedTypes = new Set(fields.map(({ field }) => innerType(field.type)));
+  const used = new Set(typeNames.filter((type) => !nestedTypes.has(type)));
   for (const type of used)
     for (const field of objectType(type).values())
       if (!isAlphaField(type, field)) used.add(innerType(field.type) ?? type);

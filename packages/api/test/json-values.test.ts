@@ -32,11 +32,11 @@ t.test('`parseTextStrictly` finds every duplicate key', async (t) => {
 });
 
 t.test('`deepClone` preserves the JSON, even with a `__proto__` field', async (t) => {
-  const isCopied = (json: string) => {
+  const isClonedExactly = (json: string) => {
     const value: unknown = JSON.parse(json);
     return JSON.stringify(deepClone(value)) === JSON.stringify(value);
   };
-  t.doesNotThrow(() => fc.assert(fc.property(text, isCopied), settings));
+  t.doesNotThrow(() => fc.assert(fc.property(text, isClonedExactly), settings));
 });
 
 t.test('a repeated key is found even with many spaces before its colon', async (t) => {

@@ -71,9 +71,9 @@ t.test('each name identifies one kind, and discovery lists the preferred version
   t.equal(findResourceByName('events.events.k8s.io')?.group, 'events.k8s.io');
   const shorts = kinds.flatMap(({ shortNames }) => shortNames);
   t.equal(new Set(shorts).size, shorts.length);
-  const order = groupVersions({}).map(groupVersionOf);
-  t.ok(order.indexOf('autoscaling/v2') < order.indexOf('autoscaling/v1'), 'the preferred version is first');
-  t.equal(new Set(order).size, order.length);
+  const discoveryOrder = groupVersions({}).map(groupVersionOf);
+  t.ok(discoveryOrder.indexOf('autoscaling/v2') < discoveryOrder.indexOf('autoscaling/v1'), 'the preferred version is first');
+  t.equal(new Set(discoveryOrder).size, discoveryOrder.length);
 });
 
 t.test('the defaults and enums in rules/ refer only to types and fields that exist', async (t) => {

@@ -8,27 +8,27 @@ const workload = (kind: string, spec: object, status: object): KubeObject => ({
   spec,
   status: { observedGeneration: 2, ...status },
 });
-const oneReady = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
-const outdatedDaemonSet = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
-const onDelete = { updateStrategy: { type: 'OnDelete' } };
+const readyStatus = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
+const outdatedStatus = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
+const onDeleteSpec = { updateStrategy: { type: 'OnDelete' } };
 
 t.test('the rollout stage depends on the workload kind, its update strategy and its status', async (t) => {
   for (const [kind, spec, status, stage] of [
-    ['Deployment', {}, oneReady, 'complete'],
-    ['Deployment', {}, { ...oneReady, observedGeneration: 1 }, 'unobserved'],
-    ['Deployment', {}, { ...oneReady, updatedReplicas: 0 }, 'updating'],
-    ['Deployment', {}, { ...oneReady, replicas: 2 }, 'terminating'],
-    ['Deployment', {}, { ...oneReady, availableReplicas: 0 }, 'unavailable'],
-    ['DaemonSet', {}, outdatedDaemonSet, 'updating'],
-    ['DaemonSet', onDelete, outdatedDaemonSet, 'complete'],
-    ['StatefulSet', {}, { ...oneReady, currentRevision: 'a', updateRevision: 'b' }, 'updating'],
+    ['Deployment', {}, readyStatus, 'complete'],
+    ['Deployment', {}, { ...readyStatus, observedGeneration: 1 }, 'unobserved'],
+    ['Deployment', {}, { ...readyStatus, updatedReplicas: 0 }, 'updating'],
+    ['Deployment', {}, { ...readyStatus, replicas: 2 }, 'terminating'],
+    ['Deployment', {}, { ...readyStatus, availableReplicas: 0 }, 'unavailable'],
+    ['DaemonSet', {}, outdatedStatus, 'updating'],
+    ['DaemonSet', onDeleteSpec, outdatedStatus, 'complete'],
+    ['StatefulSet', {}, { ...readyStatus, currentRevision: 'a', updateRevision: 'b' }, 'updating'],
     [
       'StatefulSet',
       { updateStrategy: { rollingUpdate: { partition: 1 } } },
       { readyReplicas: 1 },
       'complete',
     ],
-    ['StatefulSet', onDelete, {}, 'unavailable'],
+    ['StatefulSet', onDeleteSpec, {}, 'unavailable'],
   ] as const) {
     t.equal(rolloutStage(workload(kind, spec, status)), stage, `${kind} ${JSON.stringify(status)}`);
   }
@@ -49,6 +49,6 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
 });
 
 t.test('a Deployment with surplus pods is not settled', async (t) => {
-  t.ok(isDeploymentSettled(workload('Deployment', {}, oneReady)));
-  t.notOk(isDeploymentSettled(workload('Deployment', { replicas: 0 }, oneReady)));
+  t.ok(isDeploymentSettled(workload('Deployment', {}, readyStatus)));
+  t.notOk(isDeploymentSettled(workload('Deployment', { replicas: 0 }, readyStatus)));
 });

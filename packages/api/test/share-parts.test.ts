@@ -1,13 +1,13 @@
 import t from 'tap';
 import { type KubeObject, shareParts } from '../src/index.js';
 
-const objectOf = (name: string, spec: string): KubeObject =>
+const parsePod = (name: string, spec: string): KubeObject =>
   JSON.parse(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"${name}"},"spec":${spec}}`);
 
 t.test('shareParts makes two objects with equal specs refer to the same spec in memory', async (t) => {
   const spec = '{"containers":[{"name":"main"}]}';
-  const similar = objectOf('a', spec);
-  const pod = objectOf('b', spec);
+  const similar = parsePod('a', spec);
+  const pod = parsePod('b', spec);
   shareParts(pod, similar);
   t.equal(pod.spec, similar.spec);
   t.equal(pod.metadata.name, 'b');
@@ -20,7 +20,7 @@ t.test('shareParts leaves the JSON of both objects unchanged', async (t) => {
   ];
   for (const spec of specs) {
     for (const otherSpec of specs) {
-      const pair = [objectOf('a', spec), objectOf('a', otherSpec)] as const;
+      const pair = [parsePod('a', spec), parsePod('a', otherSpec)] as const;
       const originalJson = JSON.stringify(pair);
       shareParts(...pair);
       t.equal(JSON.stringify(pair), originalJson);

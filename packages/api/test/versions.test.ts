@@ -25,13 +25,13 @@ const readRepoFile = (path: string) =>
 const clusterWithVersion = (text: string) => ({ kubernetesVersion: parseVersion(text) });
 
 t.test('the generated API tables match the pinned inputs and have no manual edits', async (t) => {
-  const inputs = JSON.stringify(JSON.parse(readRepoFile('scripts/import/inputs.json')));
+  const inputsJson = JSON.stringify(JSON.parse(readRepoFile('scripts/import/inputs.json')));
   const tableNames = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
   const paths = tableNames.map((name) => `packages/api/src/generated/${name}.ts`);
   for (const path of [...paths, 'services/apiserver/src/protobuf/generated/messages.ts']) {
     const [headerLine, ...lines] = readRepoFile(path).split('\n');
     const sum = createHash('sha256')
-      .update(inputs + lines.join('\n'))
+      .update(inputsJson + lines.join('\n'))
       .digest('hex');
     t.match(headerLine, `Checksum: ${sum.slice(0, 16)}`, `${path} is as 'npm run import' wrote it`);
   }

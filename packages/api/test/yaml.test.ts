@@ -112,9 +112,9 @@ t.test('nesting depth is limited in flow style, block style and JSON', async (t)
     apiErrorOf(() => parseJson(new TextEncoder().encode('['.repeat(101) + ']'.repeat(101)))),
     /^400 error decoding JSON: nested deeper than 100 levels$/,
   );
-  const long = `${'['.repeat(100_000)}1234567890123456789${']'.repeat(100_000)}`;
+  const deepJson = `${'['.repeat(100_000)}1234567890123456789${']'.repeat(100_000)}`;
   t.match(
-    apiErrorOf(() => parseJson(Buffer.from(long))),
+    apiErrorOf(() => parseJson(Buffer.from(deepJson))),
     /^400 error decoding JSON: nested deeper than 100 levels$/,
   );
   t.ok(parseYaml(`${'['.repeat(100)}${']'.repeat(100)}`));

@@ -13,8 +13,8 @@ export function parseCourseLink(href: string): CourseLink {
   const chapterMatch = /^(?:([\w-]+)\.md)?(?:#([\w-]+))?$/.exec(href);
   if (chapterMatch !== null) return { to: 'chapter', name: chapterMatch[1] ?? '', heading: chapterMatch[2] };
   const path = href.replace(/^\.\.\/\.\.\//, '').replace(/^\.\.\//, 'docs/');
-  const lab = /^examples\/labs\/([a-z0-9-]+)$/.exec(path)?.[1];
-  if (lab !== undefined) return { to: 'lab', name: lab };
+  const labName = /^examples\/labs\/([a-z0-9-]+)$/.exec(path)?.[1];
+  if (labName !== undefined) return { to: 'lab', name: labName };
   const exerciseName = /^examples\/exercises\/([a-z0-9-]+)\.yaml$/.exec(path)?.[1];
   return exerciseName === undefined ? { to: 'file', path } : { to: 'exercise', name: exerciseName };
 }

@@ -64,7 +64,7 @@ export interface Resolver {
   /** Resolves the field `target`, and refuses an instance that is needed to heal the fault. */
   healableInstances(target: string): readonly string[];
   /** Returns the candidate links that support fault injection. */
-  links(
+  faultableLinks(
     candidates: readonly Link[],
     field: string,
     options?: { readonly mayBeEmpty: boolean },
@@ -83,10 +83,10 @@ export interface FaultPod {
 export type ClusterService = 'api' | 'dns';
 
 /** What chaos-0 has to look up before it derives a fault's effects. */
-export interface Lookups {
+export interface RequiredLookups {
   readonly targets: readonly string[];
   /** Whether chaos-0 fetches `NodeFacts` from the targets' kubelets. */
-  readonly inspects: boolean;
+  readonly needsNodeFacts: boolean;
   readonly services?: readonly ClusterService[] | undefined;
 }
 

@@ -62,16 +62,16 @@ export interface ParsedFaultSpec {
 export function parseFaultSpec(spec: unknown): ParsedFaultSpec {
   if (!isRecord(spec)) throw new FaultError('spec', 'must describe a fault');
   const { schedule, reason, ...fault } = spec;
-  const intent = {
+  const parsedSpec = {
     fault: parseFault(fault, 'spec'),
     schedule: parseSchedule(schedule),
     reason: typeof reason === 'string' ? reason : undefined,
   };
-  const { everyMs } = intent.schedule;
-  const { durationMs } = intent.fault;
+  const { everyMs } = parsedSpec.schedule;
+  const { durationMs } = parsedSpec.fault;
   if (everyMs !== undefined && durationMs !== undefined && everyMs <= durationMs)
     throw new FaultError('spec.schedule.every', 'must be longer than the duration');
-  return intent;
+  return parsedSpec;
 }
 
 function parseSchedule(schedule: unknown): FaultSchedule {

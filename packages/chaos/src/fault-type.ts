@@ -1,5 +1,5 @@
 import type { FaultArguments } from './arguments.js';
-import type { Effect, Lookups, Resolver } from './effect.js';
+import type { Effect, RequiredLookups, Resolver } from './effect.js';
 import type { FieldReader } from './fields.js';
 import type { FaultForm } from './form.js';
 
@@ -26,7 +26,7 @@ export interface FaultType<F extends { readonly kind: string }> {
    * Returns the pods, nodes and Services to look up before `effects` is called, or undefined if none are
    * needed.
    */
-  lookups?(fault: F): Lookups | undefined;
+  lookups?(fault: F): RequiredLookups | undefined;
   /** Returns warnings for the user about limits of the fault's effect in this cluster. */
   warnings?(fault: F, cluster: Resolver): readonly string[];
   /** Describes what the fault affects. Required if the fault has no `target` field. */
@@ -34,7 +34,7 @@ export interface FaultType<F extends { readonly kind: string }> {
     /** The text of the Target column in `kubectl get faults`. */
     text(fault: F): string;
     /** The targets that a cluster must have. */
-    needs(fault: F): readonly string[];
+    requiredTargets(fault: F): readonly string[];
   };
   /**
    * The OpenAPI schemas of this kind's fields in the Fault CRD. Omit fields that an earlier entry of

@@ -13,8 +13,8 @@ import { certificateFaultType } from './kinds/certificate.js';
 import { clockFaultType } from './kinds/clock.js';
 import { diskFaultType } from './kinds/disk.js';
 import { dnsFaultType } from './kinds/dns.js';
-import { isolate } from './kinds/isolate.js';
-import { link } from './kinds/link.js';
+import { isolateFaultType } from './kinds/isolate.js';
+import { linkFaultType } from './kinds/link.js';
 import { partition } from './kinds/partition.js';
 import { podKill } from './kinds/pod-kill.js';
 import { podDelay, podLink, podPartition } from './kinds/pod-network.js';
@@ -30,9 +30,9 @@ const allTypes = [
   processType('pause'),
   processType('restart'),
   powerOff,
-  isolate,
+  isolateFaultType,
   partition,
-  link,
+  linkFaultType,
   diskFaultType,
   clockFaultType,
   certificateFaultType,
@@ -67,7 +67,7 @@ export function parseFault(value: unknown, fieldPath = 'fault'): Fault {
   if (!isRecord(value)) throw new FaultError(fieldPath, 'must be an object with the field kind');
   const type = faultTypeOf(value.kind, fieldPath);
   const fields = new FieldReader(value, fieldPath, type.kind);
-  const fault: Fault = { ...type.parse(fields), ...fields.readDuration('duration', { least: 1 }) };
+  const fault: Fault = { ...type.parse(fields), ...fields.readDuration('duration', { min: 1 }) };
   fields.rejectUnknownFields();
   return fault;
 }
@@ -98,7 +98,7 @@ export function isStrict(fault: Fault): boolean {
 }
 
 function namedTargets(fault: Fault): readonly string[] {
-  return 'target' in fault ? [fault.target] : (faultTypeOf(fault.kind).scope?.needs(fault) ?? []);
+  return 'target' in fault ? [fault.target] : (faultTypeOf(fault.kind).scope?.requiredTargets(fault) ?? []);
 }
 
 /** Describes a fault's target in a few words. */

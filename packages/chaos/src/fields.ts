@@ -89,14 +89,14 @@ export class FieldReader {
   /** Reads an optional integer within the given inclusive range. */
   whole<F extends string>(
     field: F,
-    { least, most }: { readonly least: number; readonly most: number },
+    { min, max }: { readonly min: number; readonly max: number },
   ): { readonly [name in F]?: number } {
     const value = this.take(field);
     if (value === undefined) return {};
-    if (!isInteger(value) || value < least || value > most)
+    if (!isInteger(value) || value < min || value > max)
       throw new FaultError(
         this.pathOf(field),
-        `must be a whole number from ${least} to ${most}, not ${show(value)}`,
+        `must be a whole number from ${min} to ${max}, not ${show(value)}`,
       );
     const result: { [name in F]?: number } = {};
     result[field] = value;
@@ -134,8 +134,8 @@ export class FieldReader {
   ): readonly string[] | undefined {
     const value = this.take(field);
     if (value === undefined) return undefined;
-    const isList = Array.isArray(value) && value.length > 0 && value.length <= most;
-    const items: unknown[] = isList ? value : [];
+    const isValidList = Array.isArray(value) && value.length > 0 && value.length <= most;
+    const items: unknown[] = isValidList ? value : [];
     const validNames = items.filter((name) => typeof name === 'string' && name !== '').map(String);
     if (validNames.length > 0 && validNames.length === items.length) return validNames;
     throw new FaultError(this.pathOf(field), `must be a list of 1 to ${most} ${expectedText}`);
@@ -144,7 +144,7 @@ export class FieldReader {
   /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */
   readDuration<F extends string>(
     field: F,
-    { least = 0, most = faultLimits.durationMsMax }: { readonly least?: number; readonly most?: number } = {},
+    { min = 0, max = faultLimits.durationMsMax }: { readonly min?: number; readonly max?: number } = {},
   ): { readonly [name in `${F}Ms`]?: number } {
     const msField: `${F}Ms` = `${field}Ms`;
     const numericValue = this.take(msField);
@@ -156,8 +156,8 @@ export class FieldReader {
     const expectedText = numericValue === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (numericValue !== undefined && text !== undefined))
       throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${show(numericValue ?? text)}`);
-    if (ms < least || ms > most)
-      throw new FaultError(this.pathOf(givenField), `must be at least ${least} ms and at most ${most} ms`);
+    if (ms < min || ms > max)
+      throw new FaultError(this.pathOf(givenField), `must be at least ${min} ms and at most ${max} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};
     result[msField] = ms;
     return result;
@@ -189,9 +189,9 @@ export class FieldReader {
   }
 }
 
-function requireTarget(value: unknown, path: string, orElse = ''): string {
+function requireTarget(value: unknown, path: string, alternativeText = ''): string {
   if (typeof value === 'string' && isTarget(value)) return value;
-  throw new FaultError(path, `must be ${targetForms}${orElse}, not ${show(value)}`);
+  throw new FaultError(path, `must be ${targetForms}${alternativeText}, not ${show(value)}`);
 }
 
 function isInteger(value: unknown): value is number {

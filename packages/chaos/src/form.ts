@@ -6,7 +6,7 @@ export interface FaultField {
   /** The options, if the field is a choice. */
   readonly choices?: readonly string[];
   readonly hint?: string;
-  readonly initial: string;
+  readonly initialValue: string;
   /** The field is only shown while the field `effect` has one of these values. */
   readonly shownForEffects?: readonly string[];
   /**
@@ -26,21 +26,21 @@ export interface FaultForm {
 
 const makeFieldBuilder =
   (type: FaultField['type']) =>
-  (name: string, label: string, hint: string, initial = ''): FaultField => ({
+  (name: string, label: string, hint: string, initialValue = ''): FaultField => ({
     name,
     label,
     type,
     hint,
-    initial,
+    initialValue,
   });
 
 /** Builders for form fields, by input type. */
-export const input = {
+export const formField = {
   text: makeFieldBuilder('text'),
   number: makeFieldBuilder('number'),
-  target: (initial: string): FaultField => ({ name: 'target', label: 'Component', type: 'target', initial }),
-  flag: (name: string, label: string): FaultField => ({ name, label, type: 'flag', initial: '' }),
-  choice(name: string, label: string, choices: readonly string[], initial = choices[0] ?? ''): FaultField {
-    return { name, label, type: 'choice', choices, initial };
+  target: (initialValue: string): FaultField => ({ name: 'target', label: 'Component', type: 'target', initialValue }),
+  flag: (name: string, label: string): FaultField => ({ name, label, type: 'flag', initialValue: '' }),
+  choice(name: string, label: string, choices: readonly string[], initialValue = choices[0] ?? ''): FaultField {
+    return { name, label, type: 'choice', choices, initialValue };
   },
 };

@@ -6,10 +6,10 @@ import type { PodSet } from './pod-fault.js';
 import { expandPodSet, parsePodSet } from './pod-set.js';
 
 export type PlacementTarget =
-  | { readonly is: 'pods' | 'nodesOfPods'; readonly pods: PodSet }
-  | { readonly is: 'zone'; readonly zone: string };
+  | { readonly kind: 'pods' | 'nodesOfPods'; readonly pods: PodSet }
+  | { readonly kind: 'zone'; readonly zone: string };
 
-const nodeForms = 'a node (node-1), the node of a pod (node-of/role=primary) or a zone (zone=a)';
+const nodeSyntaxHelp = 'a node (node-1), the node of a pod (node-of/role=primary) or a zone (zone=a)';
 const podForms = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
 
 /**
@@ -18,14 +18,14 @@ const podForms = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
  */
 export function parsePlacementTarget(target: string): PlacementTarget | undefined {
   const [, zone] = /^zone=([-\w.]+)$/.exec(target) ?? [];
-  if (zone !== undefined) return { is: 'zone', zone };
+  if (zone !== undefined) return { kind: 'zone', zone };
   const [, prefix, pods] = /^(pod|node-of)\/(.+)$/s.exec(target) ?? [];
-  if (pods !== undefined) return { is: prefix === 'pod' ? 'pods' : 'nodesOfPods', pods: expandPodSet(pods) };
-  return target.includes('=') ? { is: 'pods', pods: expandPodSet(target) } : undefined;
+  if (pods !== undefined) return { kind: prefix === 'pod' ? 'pods' : 'nodesOfPods', pods: expandPodSet(pods) };
+  return target.includes('=') ? { kind: 'pods', pods: expandPodSet(target) } : undefined;
 }
 
 export function selectsPods(target: string): boolean {
-  return parsePlacementTarget(target)?.is === 'pods';
+  return parsePlacementTarget(target)?.kind === 'pods';
 }
 
 export function selectsNodes(target: string): boolean {
@@ -39,7 +39,7 @@ export function requireTargetOf(value: unknown, path: string, acceptedCategories
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
   if (!acceptedCategories.some((category) => tests[category](target))) {
-    const helpByCategory = { components: targetForms, nodes: nodeForms, pods: podForms };
+    const helpByCategory = { components: targetForms, nodes: nodeSyntaxHelp, pods: podForms };
     const expectedText = acceptedCategories.map((category) => helpByCategory[category]).join('; or ');
     throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
   }

@@ -45,17 +45,17 @@ function cutScopeOf(
   pods: readonly LabelledPod[],
   compileSelector: CompileSelector,
 ): CutScope | undefined {
-  const keysOf = (predicate: (pod: LabelledPod) => boolean) =>
+  const podKeysWhere = (predicate: (pod: LabelledPod) => boolean) =>
     new Set(pods.filter(predicate).map(({ namespace, name }) => `${namespace}/${name}`));
   const selected = ({ namespace, name, selector = '' }: PodSet) => {
-    const matches = compileSelector(selector);
-    return keysOf(
-      (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matches(pod.labels),
+    const matchesLabels = compileSelector(selector);
+    return podKeysWhere(
+      (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matchesLabels(pod.labels),
     );
   };
-  const onNodes = (nodeNames: readonly string[]) =>
-    keysOf(({ node }) => nodes.includes(node) && nodeNames.includes(node));
-  const targets = keysOf(({ node, uid }) => nodes.includes(node) || pinned.some((pod) => pod.uid === uid));
+  const podsOnNodes = (nodeNames: readonly string[]) =>
+    podKeysWhere(({ node }) => nodes.includes(node) && nodeNames.includes(node));
+  const targets = podKeysWhere(({ node, uid }) => nodes.includes(node) || pinned.some((pod) => pod.uid === uid));
   const blocks: CutScope['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
   switch (fault.kind) {
     case 'powerOff':
@@ -76,7 +76,7 @@ function cutScopeOf(
       // nodes are treated as one side.
       const unnamed = nodes.filter((node) => !fault.groups.flat().includes(node));
       const sides = [...fault.groups, unnamed].filter((group) => group.some((name) => nodes.includes(name)));
-      return unnamed.length === nodes.length ? undefined : partitioned(sides.map(onNodes), false);
+      return unnamed.length === nodes.length ? undefined : partitioned(sides.map(podsOnNodes), false);
     }
     default:
       return undefined;

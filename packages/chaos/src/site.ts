@@ -1,6 +1,6 @@
 // Helpers with which fault types turn information about pods and nodes into effects. The chaos engine
 // (chaos-0) looks that information up once, at injection time.
-import { parseInstanceName, namesOnNode } from '@kubelab/topology';
+import { parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
 import { kindOf } from './components.js';
 import type { Effect, FaultPod, LookupResults, Resolver } from './effect.js';
 import { FaultError } from './fields.js';
@@ -26,7 +26,7 @@ export function resolveInstances(cluster: Resolver, target: string, field = 'tar
 
 /** The node's kubelet and, if the cluster has one, its kube-proxy. */
 export function componentsOnNode({ instanceNames }: Resolver, node: string): string[] {
-  return namesOnNode(parseInstanceName(node)?.index ?? 0).filter((name) => instanceNames.includes(name));
+  return instanceNamesOnNode(parseInstanceName(node)?.index ?? 0).filter((name) => instanceNames.includes(name));
 }
 
 /**

@@ -9,10 +9,10 @@ export function violationOf({
   watch,
   services,
 }: Pick<VerdictReport, 'store' | 'watch' | 'services'>): string | undefined {
-  return store.counterexample?.message ?? watch.example ?? outageOf(services);
+  return store.counterexample?.message ?? watch.example ?? describeOutage(services);
 }
 
-export function outageOf({ outageMs }: VerdictReport['services']): string | undefined {
+export function describeOutage({ outageMs }: VerdictReport['services']): string | undefined {
   return outageMs === undefined
     ? undefined
     : `the Service did not respond for ${humanDuration(outageMs)}, although it had ready endpoints`;

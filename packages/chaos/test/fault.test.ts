@@ -220,20 +220,20 @@ t.test('durations are parsed and formatted consistently', async (t) => {
 });
 
 t.test('the spec of a Fault object is a fault with a schedule', async (t) => {
-  const kill = { kind: 'kill', target: 'leader' } as const;
-  t.strictSame(parseFaultSpec(kill).schedule, { startAfterMs: 0, everyMs: undefined, times: 1 });
+  const killFault = { kind: 'kill', target: 'leader' } as const;
+  t.strictSame(parseFaultSpec(killFault).schedule, { startAfterMs: 0, everyMs: undefined, times: 1 });
   t.strictSame(
-    parseFaultSpec({ ...kill, schedule: { startAfter: '5s', every: '1m', times: 5 }, reason: 'drill' }),
+    parseFaultSpec({ ...killFault, schedule: { startAfter: '5s', every: '1m', times: 5 }, reason: 'drill' }),
     {
-      fault: kill,
+      fault: killFault,
       schedule: { startAfterMs: 5_000, everyMs: 60_000, times: 5 },
       reason: 'drill',
     },
   );
-  t.equal(parseFaultSpec({ ...kill, schedule: { every: '1m' } }).schedule.times, Number.POSITIVE_INFINITY);
+  t.equal(parseFaultSpec({ ...killFault, schedule: { every: '1m' } }).schedule.times, Number.POSITIVE_INFINITY);
   t.throws(() => parseFaultSpec({ kind: 'kill' }), { message: /^spec.target: / });
-  t.throws(() => parseFaultSpec({ ...kill, schedule: { every: 60 } }), { message: /^spec.schedule.every: / });
-  t.throws(() => parseFaultSpec({ ...kill, schedule: { every: '1m', times: 0 } }), {
+  t.throws(() => parseFaultSpec({ ...killFault, schedule: { every: 60 } }), { message: /^spec.schedule.every: / });
+  t.throws(() => parseFaultSpec({ ...killFault, schedule: { every: '1m', times: 0 } }), {
     message: /^spec.schedule.times: /,
   });
   const pause = { kind: 'pause', target: 'leader', duration: '1m' };

@@ -6,8 +6,8 @@ t.test('violationOf reports a Service outage, but gives precedence to a watch vi
   const watch = { watches: 1, events: 9, gaps: 0, duplicates: 0, backwards: 0 };
   const services = { requests: 300, failed: 250 };
   t.equal(violationOf({ store, watch, services }), undefined);
-  const outage = { ...services, outageMs: 12_300 };
-  t.match(violationOf({ store, watch, services: outage }), /^the Service did not respond for 12\.3 s/);
+  const servicesWithOutage = { ...services, outageMs: 12_300 };
+  t.match(violationOf({ store, watch, services: servicesWithOutage }), /^the Service did not respond for 12\.3 s/);
   const example = 'an event came twice';
-  t.equal(violationOf({ store, watch: { ...watch, example }, services: outage }), example);
+  t.equal(violationOf({ store, watch: { ...watch, example }, services: servicesWithOutage }), example);
 });

@@ -12,7 +12,7 @@ import {
 } from '../src/checker/models.js';
 
 /** The return time of an operation whose response was lost. Test titles call this a lost operation. */
-const lost = Number.POSITIVE_INFINITY;
+const noResponse = Number.POSITIVE_INFINITY;
 function timed<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
   return { client, operation, calledAtMs, returnedAtMs };
 }
@@ -59,7 +59,7 @@ const registers: readonly Case<RegisterOperation>[] = [
   [
     'a lost write took effect late',
     'linearizable',
-    [timed(0, lost, write('a')), timed(1, 2, read(undefined)), timed(3, 4, read('a'))],
+    [timed(0, noResponse, write('a')), timed(1, 2, read(undefined)), timed(3, 4, read('a'))],
   ],
   [
     'a delete is ordered after a concurrent swap that finds no value',
@@ -69,13 +69,13 @@ const registers: readonly Case<RegisterOperation>[] = [
   [
     'a lost write never took effect',
     'linearizable',
-    [timed(0, lost, write('a')), timed(5, 6, read(undefined))],
+    [timed(0, noResponse, write('a')), timed(5, 6, read(undefined))],
   ],
   [
     'a lost write takes effect twice',
     'violation',
     [
-      timed(0, lost, write('a')),
+      timed(0, noResponse, write('a')),
       timed(1, 2, read('a')),
       timed(3, 4, write('b')),
       timed(5, 6, read('b')),
@@ -85,7 +85,7 @@ const registers: readonly Case<RegisterOperation>[] = [
   [
     'a read before the lost write was called sees it',
     'violation',
-    [timed(0, 1, read('a')), timed(2, lost, write('a'))],
+    [timed(0, 1, read('a')), timed(2, noResponse, write('a'))],
   ],
   [
     'two swaps from the same value both succeed',
@@ -105,7 +105,7 @@ const registers: readonly Case<RegisterOperation>[] = [
   [
     'a lost swap may have won',
     'linearizable',
-    [timed(0, 1, write('a')), timed(2, lost, swap('a', 'b', undefined)), timed(3, 4, read('b'))],
+    [timed(0, 1, write('a')), timed(2, noResponse, swap('a', 'b', undefined)), timed(3, 4, read('b'))],
   ],
   [
     'a refused swap reports a value that was never written',
@@ -115,7 +115,7 @@ const registers: readonly Case<RegisterOperation>[] = [
   [
     'a lost write explains a refused swap',
     'linearizable',
-    [timed(0, lost, write('b')), timed(1, 2, write('a')), timed(2, 3, refusedSwap('a', 'b'))],
+    [timed(0, noResponse, write('b')), timed(1, 2, write('a')), timed(2, 3, refusedSwap('a', 'b'))],
   ],
   [
     'a read after a delete finds no value',
@@ -151,7 +151,7 @@ const setCases: readonly Case<SetOperation>[] = [
   [
     'a lost removal',
     'linearizable',
-    [timed(0, 1, add('a')), timed(2, lost, remove('a')), timed(4, 5, list('a')), timed(6, 7, list())],
+    [timed(0, 1, add('a')), timed(2, noResponse, remove('a')), timed(4, 5, list('a')), timed(6, 7, list())],
   ],
   [
     'two lists disagree about the order of two additions',
@@ -270,7 +270,7 @@ function simulateHistory(
     if (roll < 0.5) return timed(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
     if (!isLost || roll < 0.75) values.set(key, `v${index}`);
-    return timed(calledAtMs, isLost ? lost : returnedAtMs, write(`v${index}`, key), `c${client}`);
+    return timed(calledAtMs, isLost ? noResponse : returnedAtMs, write(`v${index}`, key), `c${client}`);
   });
 }
 
@@ -289,7 +289,7 @@ t.test(
     const history = simulateHistory(30_000, 10, 50);
     const operationOf = (entry: HistoryEntry<RegisterOperation>) => entry.operation;
     const writeIndex = history.findIndex(
-      (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== lost,
+      (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== noResponse,
     );
     const staleWrite = operationOf(history[writeIndex] ?? timed(0, 0, read('')));
     const victim = history.findIndex(

@@ -2,7 +2,7 @@ import {
   ApiError,
   findKind,
   isObject,
-  isUntypedIntent,
+  isIntentSchemaError,
   type KubeObject,
   statusErrors,
   withoutNullFields,
@@ -26,19 +26,19 @@ export async function applyManifest(
 ): Promise<KubeObject> {
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
   const isBuiltIn = findKind({ group, version, kind: object.kind }) !== undefined;
-  const intent = isBuiltIn ? withoutNullFields(object) : object;
+  const appliedObject = isBuiltIn ? withoutNullFields(object) : object;
   try {
-    return await client.patch(target, 'apply', intent, { force: true, ...context });
+    return await client.patch(target, 'apply', appliedObject, { force: true, ...context });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (isUntypedIntent(error) && error.message.includes('duplicate entries for key')) {
-      const namespaced = { ...intent, metadata: { ...intent.metadata, namespace: target.namespace } };
-      return client.patch(target, 'merge', namespaced, context).catch((cause: unknown) => {
-        if (cause instanceof ApiError && cause.code === 404) return client.create(namespaced, context);
+    if (isIntentSchemaError(error) && error.message.includes('duplicate entries for key')) {
+      const namespacedObject = { ...appliedObject, metadata: { ...appliedObject.metadata, namespace: target.namespace } };
+      return client.patch(target, 'merge', namespacedObject, context).catch((cause: unknown) => {
+        if (cause instanceof ApiError && cause.code === 404) return client.create(namespacedObject, context);
         throw cause;
       });
     }
-    if (isUntypedIntent(error)) throw statusErrors.badRequest(error.message);
+    if (isIntentSchemaError(error)) throw statusErrors.badRequest(error.message);
     if (error.reason !== 'Invalid') throw error;
     const invalidPaths = new Set(error.status.details?.causes?.map(({ field }) => field));
     const correctedObject = structuredClone(object);

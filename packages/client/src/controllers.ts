@@ -118,7 +118,7 @@ export async function runControllers<Base extends ControllerDependencies>(
     const events = dependencies.events.forComponent(controller.eventSource ?? `${controller.name}-controller`);
     requested = new Map();
     const reconcile = controller.start({ ...dependencies, ...runContext, events }, queue);
-    return { controller, queue, reconcile, needs: [...requested] };
+    return { controller, queue, reconcile, requiredInformers: [...requested] };
   });
   requested = undefined;
   const stop = () => {
@@ -130,8 +130,8 @@ export async function runControllers<Base extends ControllerDependencies>(
   const stopped = waitForAbort(signal);
   await Promise.race([informers.whenSettled(), stopped]);
   await Promise.all(
-    started.map(async ({ controller: { name, workers }, queue, reconcile, needs }) => {
-      const unsyncedInformers = needs.filter(([, informer]) => !informer.synced);
+    started.map(async ({ controller: { name, workers }, queue, reconcile, requiredInformers }) => {
+      const unsyncedInformers = requiredInformers.filter(([, informer]) => !informer.synced);
       if (unsyncedInformers.length > 0 && !signal.aborted) {
         const resources = unsyncedInformers.map(([{ resource }]) => resource);
         log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');

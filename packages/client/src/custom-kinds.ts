@@ -8,10 +8,10 @@ export async function findCustomKind(
   options: ListOptions = {},
 ): Promise<KindInfo | undefined> {
   const { items } = await client.for<CustomResourceDefinition>(crdKind).list(options);
-  return items.flatMap(kindsOf).find(matches);
+  return items.flatMap(servedKindsOf).find(matches);
 }
 
-function kindsOf({ spec }: CustomResourceDefinition): KindInfo[] {
+function servedKindsOf({ spec }: CustomResourceDefinition): KindInfo[] {
   const { group = '', scope, names, versions = [] } = spec ?? {};
   if (names === undefined) return [];
   const { kind, listKind, plural, singular, shortNames, categories } = names;

@@ -45,13 +45,13 @@ export class EventCorrelator {
   #prunedAtMs = 0;
 
   /**
-   * Decides whether the event creates an Event object, updates one, or is dropped. Calls `newName` to name a
+   * Decides whether the event creates an Event object, updates one, or is dropped. Calls `generateName` to name a
    * new Event.
    */
-  correlate(event: EventIdentity, nowMs: number, newName: () => string): CorrelatedEvent {
+  correlate(event: EventIdentity, nowMs: number, generateName: () => string): CorrelatedEvent {
     if (nowMs - this.#prunedAtMs >= pruneIntervalMs) this.#prune(nowMs);
     const { message, key } = this.#combine(event, nowMs);
-    const record = this.#eventsByKey.get(key) ?? { name: newName(), firstSeenAtMs: nowMs, count: 0 };
+    const record = this.#eventsByKey.get(key) ?? { name: generateName(), firstSeenAtMs: nowMs, count: 0 };
     record.count += 1;
     this.#eventsByKey.put(key, record);
     return { message, record, dropped: !this.#takeToken(event.subject, nowMs) };

@@ -1,4 +1,4 @@
-import { ApiError, type Event, eventKind, type KubeObject, nameDetails, timestamp } from '@kubelab/api';
+import { ApiError, type Event, eventKind, type KubeObject, nameFormatMessages, timestamp } from '@kubelab/api';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type Client, isNotFound, type KindClient } from './client.js';
@@ -107,7 +107,7 @@ export class EventRecorder {
       message: input.message,
     };
     const { message, record, dropped } = this.#correlator.correlate(identity, nowMs, () =>
-      this.#newName(name),
+      this.#generateName(name),
     );
     if (dropped) return;
     const now = timestamp(nowMs);
@@ -134,13 +134,13 @@ export class EventRecorder {
    * creation. If the result is invalid, as for the object `system:node` or a very long name, the Event gets a
    * random name.
    */
-  #newName(objectName: string): string {
+  #generateName(objectName: string): string {
     const now = BigInt(Math.floor(this.#world.clock.nowMs())) * 1_000_000n;
     // A random part distinguishes recorders that write about the same object within a millisecond.
-    const later = this.#lastNanos < now ? now : this.#lastNanos + 1n;
-    this.#lastNanos = later + BigInt(this.#world.random.int(1_000));
+    const baseNanos = this.#lastNanos < now ? now : this.#lastNanos + 1n;
+    this.#lastNanos = baseNanos + BigInt(this.#world.random.int(1_000));
     const name = `${objectName}.${this.#lastNanos.toString(16)}`;
-    return nameDetails('subdomain', name).length === 0 ? name : this.#world.random.uuid();
+    return nameFormatMessages('subdomain', name).length === 0 ? name : this.#world.random.uuid();
   }
 
   #buildEvent(

@@ -30,13 +30,13 @@ export type OpenProbe = (target: HealthTarget) => Probe;
 /** Probes that call `debug.ready`, each over a connection that stays open. */
 export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
   return ({ name, address }) => {
-    const failoverSteps = new FailoverSteps(context.telemetry, name, { isUrgent: false });
+    const failoverSteps = new FailoverSteps(context.telemetry, name, { failsOverImmediately: false });
     const client = dialWire(context, {
       addresses: [address],
       tls,
       to: name,
-      lost: (_server, reason) => failoverSteps.lost(name, reason),
-      opened: () => failoverSteps.reached(name),
+      onLost: (_server, reason) => failoverSteps.recordLoss(name, reason),
+      onOpen: () => failoverSteps.reached(name),
     });
     return {
       check: async () => {

@@ -29,7 +29,7 @@ export { type ProcessWatch, type WatchProcess, watchableProcess } from './proces
 export { QueueMetrics } from './queue-metrics.js';
 export { type EndpointChange, endpointChanges, podSubject } from './steps.js';
 export type * from './transport.js';
-export { apiTransportOver, connectApiserver, mayHaveHappened } from './wire-transport.js';
+export { apiTransportOver, connectApiserver, writeMayHaveExecuted } from './wire-transport.js';
 export {
   isNamespaceTerminating,
   type Reconcile,

@@ -69,15 +69,15 @@ class ObjectIndex<T extends KubeObject> implements Index<T> {
   }
 
   replace(objectKey: string, oldObject: T | undefined, object: T | undefined): void {
-    const keep = new Set(object === undefined ? [] : this.#keysOf(object));
+    const newKeys = new Set(object === undefined ? [] : this.#keysOf(object));
     for (const key of oldObject === undefined ? [] : this.#keysOf(oldObject)) {
-      if (keep.has(key)) continue;
+      if (newKeys.has(key)) continue;
       const group = this.#objectsByKey.get(key);
       group?.delete(objectKey);
       if (group?.size === 0) this.#objectsByKey.delete(key);
     }
     if (object === undefined) return;
-    for (const key of keep) {
+    for (const key of newKeys) {
       const group = this.#objectsByKey.get(key) ?? new Map<string, T>();
       group.set(objectKey, object);
       this.#objectsByKey.set(key, group);

@@ -83,7 +83,7 @@ export interface ElectionOptions {
    */
   readonly isUrgent?: () => boolean;
   /** Called whenever the Lease was read, which shows that this instance can take part in the election. */
-  readonly observed?: () => void;
+  readonly onLeaseObserved?: () => void;
 }
 
 /**
@@ -97,11 +97,11 @@ export class LeaderElector {
   readonly #leases: KindClient<Lease>;
   readonly #stopping = new AbortController();
   readonly #observedTime: ObservedTime;
-  #leading: AbortController | undefined;
+  #termController: AbortController | undefined;
   #hasLed = false;
   #renewedMs = 0;
   #initialRetryDelayMs = 0;
-  #observed: { readonly version: string; readonly atMs: number } | undefined;
+  #observedVersion: { readonly version: string; readonly atMs: number } | undefined;
   #lease: Lease | undefined;
   /** The last holder that this instance has seen, even if that holder has released the lease. */
   #lastHolder: string | undefined;
@@ -114,11 +114,11 @@ export class LeaderElector {
     this.#leases = options.client.for<Lease>(leaseKind);
     // The longest normal gap between two observations is one request plus the pause after it.
     const { world } = options;
-    this.#observedTime = new ObservedTime(world.clock, timingsOf(world).leaseLookMs + electionTimes.retryPeriodMs);
+    this.#observedTime = new ObservedTime(world.clock, timingsOf(world).leasePollMs + electionTimes.retryPeriodMs);
   }
 
   get isLeader(): boolean {
-    return this.#leading !== undefined;
+    return this.#termController !== undefined;
   }
 
   start(): void {
@@ -147,17 +147,17 @@ export class LeaderElector {
       const holdsLease = await this.#tryAcquireOrRenew();
       if (holdsLease) this.#renewedMs = startedMs;
       const isPastDeadline = world.clock.monotonicMs() - this.#renewedMs >= electionTimes.renewDeadlineMs;
-      if (holdsLease && this.#leading === undefined) {
+      if (holdsLease && this.#termController === undefined) {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
-        this.#leading = new AbortController();
-        work = this.#options.lead(this.#leading.signal);
-      } else if (this.#leading !== undefined && !holdsLease && (isPastDeadline || this.#isHeldByAnother())) {
+        this.#termController = new AbortController();
+        work = this.#options.lead(this.#termController.signal);
+      } else if (this.#termController !== undefined && !holdsLease && (isPastDeadline || this.#isHeldByAnother())) {
         log.warn({ lease: this.#options.name, identity }, 'stopped leading');
         recordLeaseLost(this.#options, isPastDeadline ? electionTimes.renewDeadlineMs : undefined);
-        this.#leading.abort();
+        this.#termController.abort();
         await work;
-        this.#leading = undefined;
+        this.#termController = undefined;
       }
       await sleepQuietly(
         world,
@@ -165,10 +165,10 @@ export class LeaderElector {
         this.#wakeUp.signal,
       );
     }
-    const wasLeading = this.#leading !== undefined;
-    this.#leading?.abort();
+    const wasLeading = this.#termController !== undefined;
+    this.#termController?.abort();
     await work;
-    this.#leading = undefined;
+    this.#termController = undefined;
     this.#watchHolder(undefined);
     if (wasLeading) await this.#release();
   }
@@ -190,8 +190,8 @@ export class LeaderElector {
       return this.#initialRetryDelayMs;
     }
     const remainingMs = this.#isHeldByAnother() ? this.#untilExpiryMs() : 0;
-    const isShort = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
-    const pollMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
+    const isShortLease = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
+    const pollMs = isShortLease ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leasePollMs;
     return remainingMs > 0 ? Math.min(pollMs, remainingMs + 1) : retryPeriodMs;
   }
 
@@ -202,7 +202,7 @@ export class LeaderElector {
 
   async #tryAcquireOrRenew(): Promise<boolean> {
     try {
-      if (this.#leading !== undefined && (await this.#renewCachedLease())) return true;
+      if (this.#termController !== undefined && (await this.#renewCachedLease())) return true;
       const lease = await this.#getLease();
       if (lease === undefined) return await this.#createLease();
       this.#observe(lease);
@@ -211,7 +211,7 @@ export class LeaderElector {
       const takeover = { previousHolder: this.#lastHolder, isReleased: !this.#isHeldByAnother(), expiredAfterMs };
       const timeMs = this.#options.tracer?.nowMs();
       this.#observe(await this.#leases.update(this.#withSelfAsHolder(lease), this.#callOptions()));
-      if (this.#leading === undefined)
+      if (this.#termController === undefined)
         recordTakeover(this.#options, { ...takeover, timeMs, hasLed: this.#hasLed });
       return true;
     } catch (error) {
@@ -252,7 +252,7 @@ export class LeaderElector {
   #callOptions(): { readonly deadlineMs: number } {
     const { renewDeadlineMs } = electionTimes;
     const sinceMs =
-      this.#leading === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedMs;
+      this.#termController === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedMs;
     return { deadlineMs: Math.max(1, renewDeadlineMs - sinceMs) };
   }
 
@@ -261,8 +261,8 @@ export class LeaderElector {
       const { signal } = this.#stopping;
       // A standby may read an old state of the Lease from the apiserver's cache, which saves a request to the
       // store. If it claims the Lease because of that state, the write is refused.
-      const mayBeOld = this.#leading === undefined && this.#isHeldByAnother();
-      const resourceVersion = mayBeOld ? '0' : undefined;
+      const allowsStaleRead = this.#termController === undefined && this.#isHeldByAnother();
+      const resourceVersion = allowsStaleRead ? '0' : undefined;
       return await this.#leases.get(namespace, this.#options.name, {
         ...this.#callOptions(),
         signal,
@@ -309,15 +309,15 @@ export class LeaderElector {
   #observe(lease: Lease): void {
     this.#lease = lease;
     this.#lastHolder = holderNameOf(lease) ?? this.#lastHolder;
-    this.#options.observed?.();
+    this.#options.onLeaseObserved?.();
     const version = lease.metadata.resourceVersion ?? '';
-    const atMs = this.#observedTime.look();
-    if (this.#observed?.version !== version) this.#observed = { version, atMs };
+    const atMs = this.#observedTime.sample();
+    if (this.#observedVersion?.version !== version) this.#observedVersion = { version, atMs };
     this.#watchHolder(this.#isHeldByAnother() ? lease : undefined);
   }
 
   #watchHolder(lease: Lease | undefined): void {
-    if (!timingsOf(this.#options.world).noticesEndedProcesses) return;
+    if (!timingsOf(this.#options.world).detectsProcessExit) return;
     const address = lease && annotationOfHolder(lease, holderAddressKey);
     if (this.#holderWatch?.address === address) return;
     this.#holderWatch?.watch.close();
@@ -336,7 +336,7 @@ export class LeaderElector {
 
   /** Time until the lease expires; 0 or less if it has expired. */
   #untilExpiryMs(): number {
-    return this.#leaseDurationMs() - (this.#observedTime.look() - (this.#observed?.atMs ?? 0));
+    return this.#leaseDurationMs() - (this.#observedTime.sample() - (this.#observedVersion?.atMs ?? 0));
   }
 
   #leaseDurationMs(): number {

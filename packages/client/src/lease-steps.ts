@@ -7,7 +7,7 @@ import { failureCauseOf, type StepCause, type Subject, formatSeconds, type Trace
  * If a Lease expires within this time after its holder stopped leading, the two events belong to the same
  * outage.
  */
-const outageMs = 3_600_000;
+const sameOutageWindowMs = 3_600_000;
 
 interface Elector {
   readonly tracer?: Tracer | undefined;
@@ -58,7 +58,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     text: `finds the Lease ${name} free: its holder ${previousHolder} ${reason}`,
     causes: [
       { ...failureCauseOf(previousHolder), inferred: hasExpired ? true : undefined },
-      { ...previousLossCause, subject: `component/${previousHolder}`, withinMs: outageMs, inferred: true },
+      { ...previousLossCause, subject: `component/${previousHolder}`, withinMs: sameOutageWindowMs, inferred: true },
     ],
     wait,
     timeMs,
@@ -71,27 +71,27 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
  * renew its Lease for that long.
  */
 export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs: number | undefined): void {
-  const kubernetes = '10 s (--leader-elect-renew-deadline), and the process ends';
+  const kubernetesDefault = '10 s (--leader-elect-renew-deadline), and the process ends';
   const inferredCause = (kind: StepCause['kind'], subject: Subject): StepCause => {
     return { kind, subject, withinMs: 2 * (deadlineMs ?? 0), inferred: true, otherwise: true };
   };
-  const isLate = deadlineMs !== undefined;
+  const missedRenewDeadline = deadlineMs !== undefined;
   tracer?.recordStep({
     kind: 'lease.lost',
     subject: `lease/${name}`,
     targets: [identity],
-    text: `is no longer active: ${isLate ? `it could not renew the Lease ${name}` : 'another instance holds its Lease'}`,
+    text: `is no longer active: ${missedRenewDeadline ? `it could not renew the Lease ${name}` : 'another instance holds its Lease'}`,
     causes: [
       { ...failureCauseOf(identity), inferred: true },
       inferredCause('connection.lost', `link/${identity}/apiserver`),
       inferredCause('raft.steppedDown', 'component/etcd-raft'),
       inferredCause('raft.leaderLost', 'component/etcd-raft'),
     ],
-    wait: isLate
+    wait: missedRenewDeadline
       ? {
           setting: 'the deadline for renewals',
           value: formatSeconds(deadlineMs),
-          kubernetes,
+          kubernetes: kubernetesDefault,
           since: 'the last renewal',
         }
       : undefined,

@@ -38,11 +38,11 @@ export function describeApiMessage(
  * other streams, such as logs. The resource of a custom kind is guessed from its name.
  */
 export function eventLabel(payload: Uint8Array): Label {
-  if (lastLabel?.payload !== payload) lastLabel = { payload, label: labelOf(payload) };
+  if (lastLabel?.payload !== payload) lastLabel = { payload, label: computeLabel(payload) };
   return lastLabel.label;
 }
 
-function labelOf(payload: Uint8Array): Label {
+function computeLabel(payload: Uint8Array): Label {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   const [eventPrefix = '', type] = eventPrefixPattern.exec(bytes.toString('latin1', 0, 40)) ?? [];
   if (type === undefined) return undefined;
@@ -61,15 +61,15 @@ function labelOf(payload: Uint8Array): Label {
 function scanKindAndName(json: string): { kind: string; name: string } {
   const kindAndName = { kind: '', name: '' };
   const tokens = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
-  let [depth, outer, field] = [0, '', ''];
+  let [depth, topLevelField, field] = [0, '', ''];
   while (depth >= 0 && (kindAndName.kind === '' || kindAndName.name === '')) {
     const [token, text = '', colon] = tokens.exec(json) ?? [];
     if (token === undefined || tokens.lastIndex === json.length) break;
     if (token === '{') depth += 1;
     else if (token === '}') depth -= 1;
-    else if (colon === ':') [outer, field] = [depth === 0 ? text : outer, text];
+    else if (colon === ':') [topLevelField, field] = [depth === 0 ? text : topLevelField, text];
     else if (depth === 0 && field === 'kind') kindAndName.kind = text;
-    else if (depth === 1 && outer === 'metadata' && field === 'name') kindAndName.name = text;
+    else if (depth === 1 && topLevelField === 'metadata' && field === 'name') kindAndName.name = text;
   }
   // Copy the strings, because a substring would keep the whole JSON text in memory for as long as the trace
   // record exists.

@@ -76,7 +76,7 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
       exitedAtMs = clock.monotonicMs();
       onExit?.();
     },
-    opened: () => {
+    onOpen: () => {
       exitedAtMs = undefined;
       hasResponded = true;
     },

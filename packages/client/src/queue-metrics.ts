@@ -21,7 +21,7 @@ export class QueueMetrics {
   readonly #queueDuration: Histogram;
   readonly #workDuration: Histogram;
   readonly #unfinished: Counter;
-  readonly #longest: Counter;
+  readonly #longestRunning: Counter;
   /**
    * When each key was queued, and when its processing started, by queue name and key. Times are monotonic.
    */
@@ -54,7 +54,7 @@ export class QueueMetrics {
       'Total time for which the unfinished keys have been processed.',
       labelNames,
     );
-    this.#longest = metrics.gauge(
+    this.#longestRunning = metrics.gauge(
       'workqueue_longest_running_processor_seconds',
       'Time for which the longest-running key has been processed.',
       labelNames,
@@ -100,7 +100,7 @@ export class QueueMetrics {
         { name },
         runningSeconds.reduce((sum, time) => sum + time, 0),
       );
-      this.#longest.set({ name }, Math.max(0, ...runningSeconds));
+      this.#longestRunning.set({ name }, Math.max(0, ...runningSeconds));
     }
   }
 }

@@ -30,14 +30,14 @@ export function connectApiserver(
   context: WireContext,
   options: Pick<DialOptions, 'addresses' | 'tls' | 'overlapsAttempts'>,
 ): ApiTransport {
-  const failoverSteps = new FailoverSteps(context.telemetry, 'apiserver', { isUrgent: true });
+  const failoverSteps = new FailoverSteps(context.telemetry, 'apiserver', { failsOverImmediately: true });
   const client: WireClient = dialWire(context, {
     ...options,
     to: 'apiserver',
     describe: describeApiMessage,
     reveal: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
-    lost: (server, reason) => failoverSteps.lost(server, reason),
-    opened: () => failoverSteps.reached(client.server),
+    onLost: (server, reason) => failoverSteps.recordLoss(server, reason),
+    onOpen: () => failoverSteps.reached(client.server),
   });
   return apiTransportOver(context, client);
 }
@@ -51,7 +51,7 @@ export function apiTransportOver(context: WireContext, client: WireClient): ApiT
   };
 }
 
-function messageOf({ method, path, query, headers, body }: ApiRequest): Message {
+function toWireMessage({ method, path, query, headers, body }: ApiRequest): Message {
   return {
     head: { method, path, query: withoutUndefined(query), headers: headers ?? {} },
     payload: body ?? noBytes,
@@ -73,7 +73,7 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
     try {
       const deadlineMs = Math.max(1, deadlineAtMs - world.clock.monotonicMs());
       const { signal, trace } = request;
-      const { head, payload } = await client.request('api.request', messageOf(request), {
+      const { head, payload } = await client.request('api.request', toWireMessage(request), {
         deadlineMs,
         signal,
         trace,
@@ -110,7 +110,7 @@ async function readInPieces(
 
 async function openStream(client: WireClient, request: ApiRequest, deadlineMs: number): Promise<ApiStream> {
   const { signal, trace } = request;
-  const stream = client.openStream('api.stream', messageOf(request), { deadlineMs, signal, trace });
+  const stream = client.openStream('api.stream', toWireMessage(request), { deadlineMs, signal, trace });
   const iterator = stream[Symbol.asyncIterator]();
   let firstMessage: IteratorResult<StreamMessage>;
   try {
@@ -170,6 +170,6 @@ function statusOf(error: WireError): Status {
  * Whether a failed write may have been executed, because its response was lost or late. The caller must then
  * check the result before it writes again.
  */
-export function mayHaveHappened(error: ApiError): boolean {
+export function writeMayHaveExecuted(error: ApiError): boolean {
   return error.cause instanceof WireError ? !error.cause.retryable : error.code === 504;
 }

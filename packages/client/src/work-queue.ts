@@ -191,7 +191,7 @@ async function reconcileOne(
     }
     const isExpectedError =
       error instanceof ApiError &&
-      (error.code === 409 || error.code === 404 || error.code >= 500 || isReplaced(error));
+      (error.code === 409 || error.code === 404 || error.code >= 500 || wasObjectRecreated(error));
     if (isExpectedError) log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
     else log.error({ controller: name, key, trace, error }, 'reconcile failed; it is retried');
     queue.retry(key, trace);
@@ -224,6 +224,6 @@ function reconcileSpan(
 }
 
 /** Whether a patch with a uid failed because the object was deleted and recreated under the same name. */
-function isReplaced({ status }: ApiError): boolean {
+function wasObjectRecreated({ status }: ApiError): boolean {
   return status.details?.causes?.[0]?.field === 'metadata.uid';
 }

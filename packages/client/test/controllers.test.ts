@@ -76,5 +76,5 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   await host.runUntilSettled(Promise.all([controllersDone, runControllers([controller], dependencies, stopping.signal)]));
   api.remove('pods', 'b');
   await host.advanceTime(1);
-  t.strictSame([observations, host.logged], [['2 pods', 'deleted'], []]);
+  t.strictSame([observations, host.logMessages], [['2 pods', 'deleted'], []]);
 });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { EventCorrelator } from '../src/event-correlator.js';
 
-const nameGenerator = () => {
+const createNameGenerator = () => {
   let counter = 0;
   return () => {
     counter += 1;
@@ -12,7 +12,7 @@ const makeEvent = (message: string, subject = 'web', reason = 'Failed') => ({ su
 
 t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
-  const generateName = nameGenerator();
+  const generateName = createNameGenerator();
   const firstResult = correlator.correlate(makeEvent('no'), 0, generateName);
   t.strictSame([firstResult.message, firstResult.record.count, firstResult.record.name], ['no', 1, 'event-1']);
   const secondResult = correlator.correlate(makeEvent('no'), 1_000, generateName);
@@ -29,7 +29,7 @@ t.test(
   'the tenth and later similar events are combined into one Event with the latest message',
   async (t) => {
     const correlator = new EventCorrelator();
-    const generateName = nameGenerator();
+    const generateName = createNameGenerator();
     const results = Array.from({ length: 12 }, (_, index) =>
       correlator.correlate(makeEvent(`pod ${index}`), index * 1_000, generateName),
     );
@@ -50,7 +50,7 @@ t.test(
 
 t.test('after ten minutes without similar events, events are written one by one again', async (t) => {
   const correlator = new EventCorrelator();
-  const generateName = nameGenerator();
+  const generateName = createNameGenerator();
   for (let index = 0; index < 11; index += 1) correlator.correlate(makeEvent(`pod ${index}`), 0, generateName);
   t.match(correlator.correlate(makeEvent('pod 11'), 599_000, generateName).message, /^\(combined/);
   t.equal(correlator.correlate(makeEvent('pod 12'), 599_000 + 600_001, generateName).message, 'pod 12');
@@ -60,7 +60,7 @@ t.test(
   'an object may cause 25 events at once, then one every five minutes; dropped ones are counted',
   async (t) => {
     const correlator = new EventCorrelator();
-    const generateName = nameGenerator();
+    const generateName = createNameGenerator();
     const written = (atMs: number) => !correlator.correlate(makeEvent('again'), atMs, generateName).dropped;
     const initialBurst = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
     t.equal(initialBurst.length, 25);

@@ -103,7 +103,7 @@ t.test('an Event names its object and its source, and has the time in its name',
 });
 
 t.test('a recorder rate-limits bursts, survives API errors, and writes nothing after stop', async (t) => {
-  const { api, recorder, advanceTime, logged } = setUpRecorder();
+  const { api, recorder, advanceTime, logMessages } = setUpRecorder();
   api.refuse = () => 500;
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);
   await advanceTime(1);
@@ -116,5 +116,5 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   childRecorder.record(pod, pulled);
   await advanceTime(1);
   t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
-  t.strictSame(logged, ['warn too many events at once; some were dropped']);
+  t.strictSame(logMessages, ['warn too many events at once; some were dropped']);
 });

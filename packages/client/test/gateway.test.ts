@@ -33,7 +33,7 @@ async function connectToGateway(t: Test, user: object = { token: 'own' }, trust:
 }
 
 t.test('a request arrives with its query, body, trace and headers, but without cookies', async (t) => {
-  const { api, transport, logged } = await connectToGateway(t);
+  const { api, transport, logMessages } = await connectToGateway(t);
   api.onRequest = () => reply('made', 201);
   const headers = {
     'impersonate-group': ['a', 'b'],
@@ -47,7 +47,7 @@ t.test('a request arrives with its query, body, trace and headers, but without c
     query: { watch: '1', b: undefined },
     headers: { cookie: 'x', ...headers },
   });
-  t.strictSame([code, body, logged], [201, jsonLine('made'), []]);
+  t.strictSame([code, body, logMessages], [201, jsonLine('made'), []]);
   t.hasStrict(api.requests[0], request);
   t.strictSame([api.requests[0]?.query, api.requests[0]?.headers], [{ watch: '1' }, headers]);
 });
@@ -58,17 +58,17 @@ t.test('the gateway forwards unknown tokens, and rejects requests without a toke
     await transport.request(listPodsRequest);
     t.equal(api.requests[0]?.headers?.authorization, `Bearer ${token}`);
   }
-  const { api, transport, logged, advanceTime } = await connectToGateway(t, {});
+  const { api, transport, logMessages, advanceTime } = await connectToGateway(t, {});
   for (const pauseMs of [20_000, 20_000, 20_000]) {
     await advanceTime(pauseMs);
     t.equal((await transport.request(listPodsRequest)).code, 401);
   }
-  t.strictSame([api.requests, logged.length], [[], 2], 'the client warns every 30 s');
+  t.strictSame([api.requests, logMessages.length], [[], 2], 'the client warns every 30 s');
   await t.rejects(connectToGateway(t, { token: 'two words' }), /credentials cannot be used/);
 });
 
 t.test('a token file is read again after a minute, and invalid content is ignored', async (t) => {
-  const { api, transport, world, advanceTime, logged } = await connectToGateway(t, {
+  const { api, transport, world, advanceTime, logMessages } = await connectToGateway(t, {
     token: 'own',
     tokenFile: 'token',
   });
@@ -83,20 +83,20 @@ t.test('a token file is read again after a minute, and invalid content is ignore
     await transport.request(listPodsRequest);
     t.equal(api.requests.pop()?.headers?.authorization, `Bearer ${token}`);
   }
-  t.match(logged, [/cannot be read again/]);
+  t.match(logMessages, [/cannot be read again/]);
 });
 
 t.test('a 403 is logged only if the request was for a Lease', async (t) => {
-  const { api, transport, logged } = await connectToGateway(t);
-  const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
+  const { api, transport, logMessages } = await connectToGateway(t);
+  const leasePath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
   for (const [path, code, warnings] of [
     [listPodsRequest.path, 403, 0],
-    [lease, 200, 0],
-    [lease, 403, 1],
+    [leasePath, 200, 0],
+    [leasePath, 403, 1],
   ] as const) {
     api.onRequest = () => reply({}, code);
     await transport.request({ ...listPodsRequest, path });
-    t.equal(logged.length, warnings);
+    t.equal(logMessages.length, warnings);
   }
 });
 
@@ -128,7 +128,7 @@ t.test('request bodies are limited to 4 MiB', async (t) => {
 });
 
 t.test('a request aborted after sending fails with 504, and an untrusted server causes 503', async (t) => {
-  const { api, transport, logged } = await connectToGateway(t);
+  const { api, transport, logMessages } = await connectToGateway(t);
   const abortController = new AbortController();
   const forwardedRequestAborted = new Promise<void>((resolve) => {
     api.onRequest = async ({ signal }) => {
@@ -140,8 +140,8 @@ t.test('a request aborted after sending fails with 504, and an untrusted server 
   await t.rejects(transport.request({ signal: abortController.signal, ...listPodsRequest }), { code: 504 });
   await t.resolves(forwardedRequestAborted, 'the gateway also cancels the forwarded request');
   await t.rejects(transport.request({ signal: abortController.signal, ...listPodsRequest }), /aborted/);
-  t.strictSame([logged, api.requests.length], [[], 1]);
+  t.strictSame([logMessages, api.requests.length], [[], 1]);
   const untrusted = await connectToGateway(t, { token: 'own' }, {});
   await t.rejects(untrusted.transport.request(listPodsRequest), { code: 503 });
-  t.match(untrusted.logged, [/cannot be reached/]);
+  t.match(untrusted.logMessages, [/cannot be reached/]);
 });

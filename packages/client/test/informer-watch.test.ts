@@ -44,7 +44,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
   };
   const changes: string[] = [];
   informer.addHandlers({
-    changed: (now) => changes.push(`+${keyOf(now)}`),
+    changed: (changedPod) => changes.push(`+${keyOf(changedPod)}`),
     deleted: (deletedPod) => changes.push(`-${keyOf(deletedPod)}`),
   });
   informer.start();

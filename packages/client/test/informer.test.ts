@@ -44,7 +44,7 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   const changes: string[] = [];
   const describe = ({ metadata }: ConfigMap) => `${metadata.name}/${metadata.uid}`;
   informer.addHandlers({
-    changed: (now, old) => changes.push(old === undefined ? `+${describe(now)}` : `~${describe(now)}`),
+    changed: (current, old) => changes.push(old === undefined ? `+${describe(current)}` : `~${describe(current)}`),
     deleted: (old) => changes.push(`-${describe(old)}`),
   });
   informer.start();

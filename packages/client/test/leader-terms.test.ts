@@ -23,7 +23,7 @@ class Election {
   lease: Lease | undefined;
   #version = 0;
 
-  async join(identity: string, options: Partial<ElectionOptions> = {}) {
+  async startElector(identity: string, options: Partial<ElectionOptions> = {}) {
     const { simulation } = this.host;
     const host = simulatedHost(identity, simulation);
     const { world, log, tls, telemetry, steps } = host;
@@ -74,16 +74,16 @@ class Election {
 
 async function startTwoElectors(options: Partial<ElectionOptions> = {}) {
   const election = new Election();
-  return { election, a: await election.join('a', options), b: await election.join('b', options) };
+  return { election, a: await election.startElector('a', options), b: await election.startElector('b', options) };
 }
 
 t.test('the holder renews without reading, and a standby reads from the cache', async (t) => {
-  let observations = 0;
-  const { election, a, b } = await startTwoElectors({ observed: () => observations++ });
+  let observationCount = 0;
+  const { election, a, b } = await startTwoElectors({ onLeaseObserved: () => observationCount++ });
   const initialSpec = election.lease?.spec;
   await election.advanceTime(17_000);
   t.strictSame(
-    [a.requestMethods(), b.requestMethods(), observations],
+    [a.requestMethods(), b.requestMethods(), observationCount],
     ['GET POST PUT PUT PUT', 'GET cached cached cached cached', 9],
   );
   t.strictSame([election.terms, a.elector.isLeader, b.elector.isLeader], [['+a 0'], true, false]);
@@ -124,7 +124,7 @@ t.test('a holder that cannot renew stops before a standby takes over', async (t)
 
 t.test('a holder leads again after an outage if nobody has taken over', async (t) => {
   const election = new Election();
-  const { steps } = await election.join('a', { watchable: undefined });
+  const { steps } = await election.startElector('a', { watchable: undefined });
   election.disconnectedElectors.add('a');
   await election.advanceTime(12_000);
   election.disconnectedElectors.clear();
@@ -135,7 +135,7 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
 
 t.test('only the holder releases the Lease when it stops, after its work has finished', async (t) => {
   const { election, a, b } = await startTwoElectors();
-  const c = await election.join('c');
+  const c = await election.startElector('c');
   await election.host.runUntilSettled(c.elector.stop());
   t.equal(election.lease?.spec?.holderIdentity, 'a');
   await election.host.runUntilSettled(a.elector.stop());
@@ -162,7 +162,7 @@ t.test('a crashed holder is replaced immediately, a paused one when its Lease ex
 
 t.test('a holder restores a deleted Lease, keeps an edited one, and yields to another holder', async (t) => {
   const election = new Election();
-  const { requestMethods, steps } = await election.join('a');
+  const { requestMethods, steps } = await election.startElector('a');
   const setHolder = (holderIdentity: string) =>
     election.lease && election.store({ ...election.lease, spec: { holderIdentity } });
   election.lease = undefined;
@@ -194,15 +194,15 @@ t.test('with isUrgent, the holder takes a short Lease, and is replaced within fo
 t.test('in a new cluster, the first attempts to get the Lease use short retry delays', async (t) => {
   const election = new Election();
   election.disconnectedElectors.add('a');
-  const { requestMethods } = await election.join('a');
+  const { requestMethods } = await election.startElector('a');
   await election.advanceTime(300);
   t.equal(requestMethods(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
 });
 
 t.test("a standby without a process watch waits until a crashed holder's Lease expires", async (t) => {
   const election = new Election();
-  await election.join('a');
-  await election.join('b', { watchable: undefined });
+  await election.startElector('a');
+  await election.startElector('b', { watchable: undefined });
   election.host.simulation.crash('a');
   await election.advanceTime(20_000);
   t.strictSame(election.terms, ['+a 0', '+b 15']);

@@ -7,7 +7,7 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   const host = simulatedHost();
   const { simulation, tls, advanceTime, runUntilSettled } = host;
   const address = { host: 'server', port: 1 };
-  const listen = () => runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
+  const startServer = () => runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
   const clientProcess = watchableProcess(host, {
     name: 'client',
     address: { host: '127.0.0.1', port: 2 },
@@ -21,7 +21,7 @@ t.test('a process watch reports an exit only while nothing listens at its addres
     return { ends: exitCount, hasResponded: watch.hasResponded, hasEnded: await runUntilSettled(watch.confirmExited()) };
   };
   t.strictSame(await stateLater(), { ends: 1, hasResponded: false, hasEnded: true });
-  await listen();
+  await startServer();
   t.equal(
     await runUntilSettled(watch.confirmExited()),
     false,

@@ -44,7 +44,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     body,
   });
   const terms: AbortSignal[] = [];
-  const observed = new ObservedLease({
+  const observedLease = new ObservedLease({
     world,
     telemetry: silentTelemetry(world, 'scheduler', 'scheduler-2'),
     transport: {
@@ -61,9 +61,9 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     const path = `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`;
     const spec = { holderIdentity, leaseDurationSeconds: 15 };
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
-    const { body } = await observed.observe({ method, path }, respond(encode(lease), code));
+    const { body } = await observedLease.observe({ method, path }, respond(encode(lease), code));
     const returnedLease: Lease = JSON.parse(Buffer.from(body).toString());
-    return [observed.role, holderNameOf(returnedLease)];
+    return [observedLease.role, holderNameOf(returnedLease)];
   };
   t.strictSame(await observeLeaseRequest('PUT', 'another', 'host_1'), ['serving', 'host_1']);
   t.strictSame(await observeLeaseRequest('GET', 'kube-scheduler', 'scheduler-0'), ['standby', 'scheduler-0']);
@@ -72,7 +72,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
   t.strictSame(await observeLeaseRequest('GET', 'kube-scheduler', 'scheduler-1'), ['standby', 'scheduler-1']);
   await observeLeaseRequest('PUT', 'kube-scheduler', 'host_1');
   await simulation.run({ untilMs: simulation.nowMs + 15_001 });
-  t.equal(observed.role, 'standby', 'the program becomes a standby when its Lease expires');
+  t.equal(observedLease.role, 'standby', 'the program becomes a standby when its Lease expires');
   t.strictSame(
     terms.map(({ aborted }) => aborted),
     [true, true],
@@ -116,7 +116,7 @@ t.test('a write continues the trace of the object that it references, for up to 
 
 t.test('the output and the exit of a program are reported', async (t) => {
   const lines: string[] = [];
-  const options = { directory: '/', env: { WORD: 'last' }, output: (line: string) => void lines.push(line) };
+  const options = { directory: '/', env: { WORD: 'last' }, onOutput: (line: string) => void lines.push(line) };
   const child = await startChild({
     ...options,
     path: '/bin/sh',
@@ -197,11 +197,11 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
 
 t.test("a program's failure has its last eight lines, without stack frames", async (t) => {
   const script = 'printf "%s\\n" 1 2 3 4 5 6 7 "W0102 odd" "E0102 bad" "  at main"; exit 3';
-  const { hostedProgram, runUntilSettled, advanceTime, simulation, logged } = await hostScript(t, script);
+  const { hostedProgram, runUntilSettled, advanceTime, simulation, logMessages } = await hostScript(t, script);
   while (hostedProgram.program.failure() === undefined) await sleep(5);
   const { message } = await runUntilSettled(hostedProgram.failed);
   t.equal(message, '/bin/sh ended with exit code 3\n2\n3\n4\n5\n6\n7\nW0102 odd\nE0102 bad');
-  t.strictSame(logged, ['warn W0102 odd', 'error E0102 bad']);
+  t.strictSame(logMessages, ['warn W0102 odd', 'error E0102 bad']);
   t.equal(Math.floor(simulation.nowMs / 1000), 12, 'the failure stays readable for failureMs');
   await advanceTime(5_000);
   t.notOk(hostedProgram.ready());
@@ -211,19 +211,19 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
   const host = simulatedHost();
   const transport = new ScriptedTransport();
   transport.onRequest = () => reply('stale', 409);
-  const observed = new ObservedLease({
+  const observedLease = new ObservedLease({
     ...host,
     transport,
     lease: 'lock',
     name: 'a',
     address: { host: 'a', port: 1 },
   });
-  const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+  const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
   const steps: [pauseMs: number, Partial<ApiRequest>, holder: string, role: string][] = [
     [0, { path: '/apis/coordination.k8s.io/v1/namespaces/other/leases/lock' }, 'me', 'serving'],
     [0, { query: { dryRun: 'All' } }, 'me', 'standby'],
     [0, { method: 'DELETE' }, 'b', 'standby'],
-    [0, { method: 'POST', path: leases }, 'me', 'active'],
+    [0, { method: 'POST', path: leasesPath }, 'me', 'active'],
     [3_000, {}, 'me', 'active'],
     [3_000, { method: 'GET' }, 'me', 'active'],
     [2_000, { method: 'GET' }, 'me', 'standby'],
@@ -239,8 +239,8 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
       metadata: { name: 'lock' },
       spec,
     });
-    const { body } = await observed.observe({ method: 'PUT', path: `${leases}/lock`, ...request }, response);
-    t.strictSame([observed.role, body === response.body], [role, true]);
+    const { body } = await observedLease.observe({ method: 'PUT', path: `${leasesPath}/lock`, ...request }, response);
+    t.strictSame([observedLease.role, body === response.body], [role, true]);
   }
   t.match(host.steps, [
     { text: /b has not renewed it/, wait: { value: '4 s' } },

@@ -55,10 +55,10 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
   const world = simulation.world(name);
   const silent = silentTelemetry(world, 'test', name);
   const steps: Step[] = [];
-  const logged: string[] = [];
+  const logMessages: string[] = [];
   silent.tracer.recordStep = (step) => void steps.push(step);
   const recorderForLevel = (level: string) => (_fields: object, message: string) =>
-    void logged.push(`${level} ${message}`);
+    void logMessages.push(`${level} ${message}`);
   const log = { ...silent.log, warn: recorderForLevel('warn'), error: recorderForLevel('error') };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: name, organizations: [] } };
   const runUntilSettled = async <T>(work: Promise<T>): Promise<T> => {
@@ -78,7 +78,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     links: createLinks(),
     tls,
     steps,
-    logged,
+    logMessages,
     runUntilSettled,
     advanceTime,
   };

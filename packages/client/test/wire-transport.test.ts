@@ -2,15 +2,15 @@ import { statusErrors } from '@kubelab/api';
 import { noBytes, type StreamHandler, serveWire, type UnaryHandler, WireError } from '@kubelab/wire';
 import t from 'tap';
 import { connectCluster } from '../src/connect.js';
-import { mayHaveHappened } from '../src/wire-transport.js';
+import { writeMayHaveExecuted } from '../src/wire-transport.js';
 import { readAll, simulatedHost, textOf } from './support.js';
 
 const getRequest = { method: 'GET', path: '/api' } as const;
-const message = (text: string) => ({ head: { code: 200 }, payload: Buffer.from(text) });
+const okMessage = (text: string) => ({ head: { code: 200 }, payload: Buffer.from(text) });
 const sending =
   (texts: string[], error?: WireError): StreamHandler =>
   (stream) => {
-    for (const text of texts) stream.send(message(text));
+    for (const text of texts) stream.send(okMessage(text));
     if (error === undefined) stream.end();
     else stream.fail(error);
   };
@@ -58,15 +58,15 @@ t.test('reads are retried, and writes only if they were certainly not executed',
     const { transport, runUntilSettled } = await connectToFakeServer(() => {
       callCount += 1;
       if (callCount === 1) throw new WireError(code, 'failed', options);
-      return message('second');
+      return okMessage('second');
     });
     const outcome = transport.request({ ...getRequest, method }).then(
       ({ body }) => textOf(body),
-      (error) => `${error.code} ${mayHaveHappened(error)}`,
+      (error) => `${error.code} ${writeMayHaveExecuted(error)}`,
     );
     t.equal(await runUntilSettled(outcome), expected, `${method} ${code}`);
   }
-  t.strictSame([statusErrors.timeout(''), statusErrors.internal('')].map(mayHaveHappened), [true, false]);
+  t.strictSame([statusErrors.timeout(''), statusErrors.internal('')].map(writeMayHaveExecuted), [true, false]);
 });
 
 t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
@@ -76,7 +76,7 @@ t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
     throw new WireError('unavailable', 'starting', { retryable: true });
   });
   const error = await runUntilSettled(transport.request({ deadlineMs: 390, ...getRequest })).catch((error) => error);
-  t.strictSame([callCount, error.code, mayHaveHappened(error)], [4, 503, false]);
+  t.strictSame([callCount, error.code, writeMayHaveExecuted(error)], [4, 503, false]);
 });
 
 t.test('an unanswered request times out at its deadline', async (t) => {
@@ -95,7 +95,7 @@ t.test('a response without a code is an ApiError', async (t) => {
 
 t.test('a stream yields its chunks, and throws an ApiError if it fails', async (t) => {
   const readStream = async (handler: StreamHandler) => {
-    const { transport, runUntilSettled } = await connectToFakeServer(() => message(''), handler);
+    const { transport, runUntilSettled } = await connectToFakeServer(() => okMessage(''), handler);
     return runUntilSettled(readAll(transport.stream(getRequest)));
   };
   t.strictSame(await readStream(sending(['', 'a', 'b'])), ['a', 'b']);

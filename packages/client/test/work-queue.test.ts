@@ -120,10 +120,10 @@ t.test('a reconcile can ask to be repeated after a delay', async (t) => {
 t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
   const { simulation, queue, advanceTime, startWorkers } = setUp();
   const delaysMs: number[] = [];
-  let lastMs = 0;
+  let lastAttemptAtMs = 0;
   void startWorkers(async () => {
-    delaysMs.push(simulation.nowMs - lastMs);
-    lastMs = simulation.nowMs;
+    delaysMs.push(simulation.nowMs - lastAttemptAtMs);
+    lastAttemptAtMs = simulation.nowMs;
     throw apiErrorWithCode(500);
   });
   queue.add('a');

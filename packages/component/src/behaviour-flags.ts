@@ -26,13 +26,13 @@ export const behaviourFlags = {
 export function readBehaviour(
   flags: Flags<typeof behaviourFlags>,
 ): Pick<World, 'timings' | 'isStrict' | 'endpointDelayMs'> {
-  const invalidFlag = (name: keyof typeof behaviourFlags, expected: string) =>
+  const invalidFlagError = (name: keyof typeof behaviourFlags, expected: string) =>
     new FlagError(`--${name} must be ${expected}, not '${flags[name]}'`);
   const timings = timingsNames.find((candidate) => candidate === flags.timings);
-  if (timings === undefined) throw invalidFlag('timings', timingsNames.join(' or '));
+  if (timings === undefined) throw invalidFlagError('timings', timingsNames.join(' or '));
   const isStrict = flags.strict === 'true';
-  if (!isStrict && flags.strict !== 'false') throw invalidFlag('strict', 'true or false');
+  if (!isStrict && flags.strict !== 'false') throw invalidFlagError('strict', 'true or false');
   const endpointDelayMs = periodMs(flags['endpoint-delay']);
-  if (endpointDelayMs === undefined) throw invalidFlag('endpoint-delay', 'a duration such as 2s');
+  if (endpointDelayMs === undefined) throw invalidFlagError('endpoint-delay', 'a duration such as 2s');
   return { timings: isStrict ? 'kubernetes' : timings, isStrict, endpointDelayMs };
 }

@@ -61,9 +61,9 @@ function parseProgramArgs(json: string): string[] {
  */
 export function withKubeconfigDefaults(args: readonly string[], generateName: () => string): readonly string[] {
   const hasFlag = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
-  const isEmpty = (argument: string, index: number) =>
+  const isEmptyKubeconfigFlag = (argument: string, index: number) =>
     argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[index + 1] === '');
-  if (!hasFlag('kubeconfig') || args.some(isEmpty)) return args;
+  if (!hasFlag('kubeconfig') || args.some(isEmptyKubeconfigFlag)) return args;
   const withoutPort = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
   return [`--name=${generateName()}`, '--apiserver=', ...(hasFlag('cert-file') ? [] : withoutPort), ...args];
 }

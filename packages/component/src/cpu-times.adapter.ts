@@ -41,12 +41,12 @@ function throttlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'thro
   );
   if (layout === undefined) return () => ({});
   const stat = reader(`${cgroupRoot}/${layout.stat}`);
-  const limit = layout.limit.map((name) => reader(`${cgroupRoot}/${name}`));
+  const limitReaders = layout.limit.map((name) => reader(`${cgroupRoot}/${name}`));
   return () => {
     const throttledMs = Number(/^throttled_(?:usec|time) (\d+)$/m.exec(stat())?.[1] ?? 0) / layout.unitsPerMs;
     if (throttledMs === 0) return {};
     // Without a limit, the quota is `max` or -1.
-    const [quota = 0, period = 1] = limit.flatMap((read) => read().trim().split(' ')).map(Number);
+    const [quota = 0, period = 1] = limitReaders.flatMap((read) => read().trim().split(' ')).map(Number);
     return { throttledMs, cpuLimit: quota > 0 ? Number((quota / period).toFixed(3)) : undefined };
   };
 }

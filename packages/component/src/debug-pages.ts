@@ -37,7 +37,7 @@ export function debugEndpoints(options: PagesOptions): WireService['pages'] {
 }
 
 /** Whether a caller outside the operators group may use this HTTP path or method. */
-export function mayRead({ organizations }: Identity, path: string): boolean {
+export function isAllowedForNonOperator({ organizations }: Identity, path: string): boolean {
   if (path === '/healthz' || path === '/readyz' || path === 'debug.ready') return true;
   return path === '/metrics' && organizations.includes(monitoringGroup);
 }

@@ -11,7 +11,7 @@ import {
 import type { World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { type ComponentFaults, type RunningComponent, requireOperator } from './contract.js';
-import { debugEndpoints, mayRead } from './debug-pages.js';
+import { debugEndpoints, isAllowedForNonOperator } from './debug-pages.js';
 import type { DiskFault, DnsFault, WorldFaults } from './faulty-world.js';
 import { type Feed, streamFeed, wantsFollow } from './follow.js';
 import { journalMethod, journalStream } from './journal-service.js';
@@ -49,7 +49,7 @@ export function debugService(options: DebugOptions): WireService {
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   return {
     pages: debugEndpoints(options),
-    authorize: (peer, method) => mayRead(peer, method) || requireOperator(peer, method),
+    authorize: (peer, method) => isAllowedForNonOperator(peer, method) || requireOperator(peer, method),
     unary: {
       'debug.status': () => {
         const component = options.running();
@@ -169,9 +169,9 @@ function parseDnsRequest(head: unknown): readonly DnsFault[] {
   return faults.map((fault) => {
     const { delayMs, answer: rawAnswer, names } = isRecord(fault) ? fault : {};
     const answer = dnsAnswers.find((candidate) => candidate === rawAnswer);
-    const isDelay = delayMs === undefined || (typeof delayMs === 'number' && delayMs >= 0);
-    const isList = names === undefined || (Array.isArray(names) && names.every(isString));
-    if (!isRecord(fault) || !isDelay || !isList || answer !== rawAnswer)
+    const isValidDelay = delayMs === undefined || (typeof delayMs === 'number' && delayMs >= 0);
+    const areValidNames = names === undefined || (Array.isArray(names) && names.every(isString));
+    if (!isRecord(fault) || !isValidDelay || !areValidNames || answer !== rawAnswer)
       throw new WireError('invalidArgument', 'wanted: { faults: [{ delayMs?, answer?, names? }] }');
     return {
       ...(typeof delayMs === 'number' ? { delayMs } : {}),

@@ -70,13 +70,13 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   for (const [name, spec] of Object.entries(specs)) {
     const defaultText = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
-    const isStale = fileValues !== undefined && spec.changes === true && defaultText !== undefined;
-    const text = fileValues?.[name] ?? (isStale ? defaultText : (commandLineValues[name] ?? defaultText));
+    const ignoresCommandLine = fileValues !== undefined && spec.changes === true && defaultText !== undefined;
+    const text = fileValues?.[name] ?? (ignoresCommandLine ? defaultText : (commandLineValues[name] ?? defaultText));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
     values[name] = spec.changes === true ? new LiveValue(value) : value;
   }
-  if (!isComplete(specs, values)) throw new FlagError('a flag is missing');
+  if (!hasAllFlags(specs, values)) throw new FlagError('a flag is missing');
   return values;
 }
 
@@ -97,7 +97,7 @@ export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   });
 }
 
-function isComplete<S extends Readonly<Record<string, FlagSpec>>>(
+function hasAllFlags<S extends Readonly<Record<string, FlagSpec>>>(
   specs: S,
   values: object,
 ): values is Flags<S> {
@@ -139,7 +139,7 @@ function parseValue(name: string, kind: FlagKind, text: string): FlagValues[Flag
     case 'members':
       return Object.fromEntries(text === '' ? [] : text.split(',').map((part) => parseMember(name, part)));
     case 'cidr':
-      if (!ipv4Range.test(text))
+      if (!ipv4CidrPattern.test(text))
         throw new FlagError(`--${name} must be a CIDR like 10.96.0.0/16, not '${text}'`);
       return text;
     case 'cidrs':
@@ -156,11 +156,11 @@ function parseValue(name: string, kind: FlagKind, text: string): FlagValues[Flag
   }
 }
 
-const ipv4Range = /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/;
-const ipv6Range = /^(?=.*:)[\da-f:]+(\d{1,3}(\.\d{1,3}){3})?\/\d{1,3}$/i;
+const ipv4CidrPattern = /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/;
+const ipv6CidrPattern = /^(?=.*:)[\da-f:]+(\d{1,3}(\.\d{1,3}){3})?\/\d{1,3}$/i;
 
 function isOneOfEachFamily(ranges: readonly string[]): boolean {
-  const families = ranges.map((range) => [ipv4Range, ipv6Range].findIndex((family) => family.test(range)));
+  const families = ranges.map((range) => [ipv4CidrPattern, ipv6CidrPattern].findIndex((family) => family.test(range)));
   return !families.includes(-1) && new Set(families).size === families.length;
 }
 

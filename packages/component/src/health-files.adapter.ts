@@ -30,7 +30,7 @@ interface HealthOptions {
   readonly log: Logger;
 }
 
-export function keepHealthFiles({ directory, name, running, log }: HealthOptions): HealthFiles {
+export function maintainHealthFiles({ directory, name, running, log }: HealthOptions): HealthFiles {
   const paths = { running: join(directory, `${name}.running`), ready: join(directory, `${name}.ready`) };
   mkdirSync(directory, { recursive: true });
   let timer: NodeJS.Timeout | undefined;

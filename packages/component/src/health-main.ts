@@ -16,7 +16,7 @@ function report(exitCode: number, message: string): void {
   process.exitCode = exitCode;
 }
 
-const outgoing = request(
+const healthRequest = request(
   {
     host: '127.0.0.1',
     port,
@@ -36,6 +36,6 @@ const outgoing = request(
     response.on('end', () => report(response.statusCode === 200 ? 0 : 1, responseBody));
   },
 );
-outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${deadlineMs} ms`)));
-outgoing.on('error', (error) => report(1, error.message));
-outgoing.end();
+healthRequest.on('timeout', () => healthRequest.destroy(new Error(`no response within ${deadlineMs} ms`)));
+healthRequest.on('error', (error) => report(1, error.message));
+healthRequest.end();

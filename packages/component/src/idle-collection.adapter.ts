@@ -41,13 +41,13 @@ export function collectGarbageWhenIdle(
   const collect = async () => {
     telemetry.tracer.pack(packRecords);
     telemetry.messages.pack(packRecords);
-    const isLarge = () => process.memoryUsage().heapUsed > shrunkHeapMax;
-    if (isLarge()) collectGarbage('major');
+    const isHeapLarge = () => process.memoryUsage().heapUsed > shrunkHeapMax;
+    if (isHeapLarge()) collectGarbage('major');
     // A second collection releases the memory pages that the first collection has emptied.
-    if (isLarge() || !process.features.inspector) collectGarbage('major');
+    if (isHeapLarge() || !process.features.inspector) collectGarbage('major');
     else await shrinkHeap();
   };
-  const check = idleCollector(collect, currentUsage);
+  const check = createIdleCollector(collect, currentUsage);
   timers.setInterval(() => void check(), checkIntervalMs + random.int(checkJitterMs));
 }
 
@@ -63,7 +63,7 @@ interface Usage {
  * Returns a function that checks CPU and memory usage, and calls `collect` if the process is idle and a
  * collection is due.
  */
-export function idleCollector(collect: () => Promise<void>, readUsage: () => Usage): () => Promise<void> {
+export function createIdleCollector(collect: () => Promise<void>, readUsage: () => Usage): () => Promise<void> {
   /** Memory use after the latest collection. */
   let retainedUsage = { bytes: 0, bufferBytes: 0 };
   /** Startup counts as busy. Its garbage is collected at the first idle check. */
@@ -71,13 +71,13 @@ export function idleCollector(collect: () => Promise<void>, readUsage: () => Usa
   let checksSinceCollection = checksWhileStable;
   return async () => {
     const { bytes, bufferBytes, cpuMs } = readUsage();
-    const isQuiet = cpuMs - lastCpuMs < quietCpuMs;
+    const isIdle = cpuMs - lastCpuMs < quietCpuMs;
     lastCpuMs = cpuMs;
     checksSinceCollection += 1;
     const hasGrown = bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
     const isUrgent = hasGrown && bufferBytes - retainedUsage.bufferBytes >= bufferGrowthBytesMax;
     const isDue = isUrgent || checksSinceCollection >= (hasGrown ? checksWhileGrowing : checksWhileStable);
-    if (!isQuiet || !isDue) return;
+    if (!isIdle || !isDue) return;
     checksSinceCollection = 0;
     await collect();
     retainedUsage = readUsage();

@@ -11,7 +11,7 @@ export {
   withoutDiskFaults,
 } from './faulty-world.js';
 export { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './flags.js';
-export { keepHealthFiles } from './health-files.adapter.js';
+export { maintainHealthFiles } from './health-files.adapter.js';
 export { type JournalHead, journalMethod, journalStream } from './journal-service.js';
 export { recordCrash, withLifecycleSteps } from './life-steps.js';
 export * from './node-fault-service.js';

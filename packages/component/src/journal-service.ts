@@ -72,8 +72,8 @@ function sendAll(stream: WireStream, journal: Journal, sent: Map<Lane, number>):
       if (stream.queuedBytes > 0) return false;
       const batch = journal.read(lane, sent.get(lane) ?? 0, batchBytesMax);
       if (batch === undefined) break;
-      const { lines, ...metrics } = batch;
-      const head: JournalHead = { lane, count: lines.length, ...metrics };
+      const { lines, ...batchInfo } = batch;
+      const head: JournalHead = { lane, count: lines.length, ...batchInfo };
       if (!stream.send({ head, payload: encoder.encode(`${lines.join('\n')}\n`) })) return true;
       sent.set(lane, batch.last);
     }

@@ -1,7 +1,7 @@
 // Provides a component's recorded network messages to the `debug.messages` RPC, as a one-time log or as a
 // live feed.
 
-import { isOfKind, type MessageCollector, type MessageListener, type MessageLog } from '@kubelab/telemetry';
+import { matchesKind, type MessageCollector, type MessageListener, type MessageLog } from '@kubelab/telemetry';
 import { type CapturedRecord, ContentBudget } from '@kubelab/telemetry/contents';
 import { isRecord } from '@kubelab/world/helpers';
 import type { Feed } from './follow.js';
@@ -25,10 +25,10 @@ const isClusterTraffic = ({ kind }: CapturedRecord) => !monitoringMethods.has(ki
  * every other kind per sender and receiver, so that the reader can suggest other kinds.
  */
 export function messageLog(messages: MessageCollector, kind: string): MessageLog {
-  const log = messages.log();
+  const log = messages.readLog();
   const seenRoutes = new Set<string>();
   const records = log.records.filter((record) => {
-    if (isOfKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined) return true;
+    if (matchesKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined) return true;
     const routeKey = `${record.from} ${record.to} ${record.kind}`;
     return !seenRoutes.has(routeKey) && seenRoutes.add(routeKey);
   });

@@ -14,11 +14,11 @@ export class PackedBytes {
    * in memory.
    */
   readonly #packed: string;
-  readonly #length: number;
+  readonly #unpackedLength: number;
   #unpacked: WeakRef<Buffer> | undefined;
 
   constructor(bytes: Uint8Array | string) {
-    this.#length = Buffer.byteLength(bytes);
+    this.#unpackedLength = Buffer.byteLength(bytes);
     this.#packed = deflateRawSync(bytes, { level: 1 }).toString('latin1');
   }
 
@@ -35,7 +35,7 @@ export class PackedBytes {
     if (cachedBytes !== undefined) return cachedBytes;
     // If the chunk is larger than the output, zlib needs only one buffer. Its usual small chunks would
     // fragment malloc's heap.
-    const chunkSize = this.#length + chunkBytesMin;
+    const chunkSize = this.#unpackedLength + chunkBytesMin;
     const bytes = inflateRawSync(Buffer.from(this.#packed, 'latin1'), { chunkSize });
     this.#unpacked = new WeakRef(bytes);
     return bytes;

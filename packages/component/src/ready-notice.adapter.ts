@@ -15,7 +15,7 @@ const pollIntervalMs = 50;
  * descriptor. The parent process can thus wait for readiness without connecting to the component.
  */
 export function announceReady(fd: number, component: Pick<RunningComponent, 'role' | 'ready'>): void {
-  if (!isPipe(fd)) return;
+  if (!isPipeOrSocket(fd)) return;
   const pollReadiness = () => {
     if (!component.ready()) return void setTimeout(pollReadiness, pollIntervalMs).unref();
     try {
@@ -28,7 +28,7 @@ export function announceReady(fd: number, component: Pick<RunningComponent, 'rol
   pollReadiness();
 }
 
-function isPipe(fd: number): boolean {
+function isPipeOrSocket(fd: number): boolean {
   try {
     const stats = fstatSync(fd);
     return stats.isFIFO() || stats.isSocket();

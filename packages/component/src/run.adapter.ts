@@ -32,7 +32,7 @@ import { createCpuTimesReader } from './cpu-times.adapter.js';
 import { debugService } from './debug-service.js';
 import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
-import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
+import { type HealthFiles, maintainHealthFiles } from './health-files.adapter.js';
 import { collectGarbageWhenIdle } from './idle-collection.adapter.js';
 import { recordCrash, withLifecycleSteps } from './life-steps.js';
 import { withMachineWatch } from './machine-watch.adapter.js';
@@ -123,9 +123,9 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
   try {
     const commonValues = parseFlags(commonFlags, selectArgs(args, specs, commonFlags));
     const peersPath = commonValues['peers-file'];
-    const implied =
+    const impliedArgs =
       readBehaviour(commonValues).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
-    const componentArgs = [...implied, ...selectArgs(args, specs, definition.flags)];
+    const componentArgs = [...impliedArgs, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
     const readFileFlags = () => (peersPath === '' ? undefined : readPeersFile(peersPath, knownFlags));
     const readVersion = () => versionOf(readFileFlags()?.['kubernetes-version'] ?? commonValues['kubernetes-version']);
@@ -171,11 +171,11 @@ function selectArgs(
   const selected: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
     const argument = args[index] ?? '';
-    const [flag = '', inline] = argument.split(/=(.*)/s, 2);
+    const [flag = '', inlineValue] = argument.split(/=(.*)/s, 2);
     const name = flag.replace(/^--/, '');
     const spec = allSpecs[name];
     if (!flag.startsWith('--') || spec === undefined) throw new FlagError(`unknown argument '${argument}'`);
-    const takesNext = inline === undefined && spec.kind !== 'boolean';
+    const takesNext = inlineValue === undefined && spec.kind !== 'boolean';
     const parts = takesNext ? [argument, args[index + 1] ?? ''] : [argument];
     if (takesNext && args[index + 1] === undefined) throw new FlagError(`--${name} needs a value`);
     if (name in selectedSpecs) selected.push(...parts);
@@ -274,7 +274,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     // and Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
-      healthFiles = keepHealthFiles({ directory, name: commonValues.name, running: readiness, log: telemetry.log });
+      healthFiles = maintainHealthFiles({ directory, name: commonValues.name, running: readiness, log: telemetry.log });
     component = await withLifecycleSteps(
       world,
       telemetry,
@@ -297,8 +297,8 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
 
 function createComponentWorld(host: string): World {
   const world = createRealWorld({ host });
-  const machines = process.env.KUBELAB_MACHINES_DIRECTORY ?? '';
-  return machines === '' ? world : { ...world, network: withMachineWatch(world.network, machines) };
+  const machinesDirectory = process.env.KUBELAB_MACHINES_DIRECTORY ?? '';
+  return machinesDirectory === '' ? world : { ...world, network: withMachineWatch(world.network, machinesDirectory) };
 }
 
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */
@@ -397,8 +397,8 @@ function stopWithParent(): void {
       if (process.ppid !== parent) process.kill(process.pid, 'SIGTERM');
     }, parentCheckMs).unref();
   };
-  const input = fstatSync(0);
-  if (input.isFIFO() || input.isSocket())
+  const stdinStats = fstatSync(0);
+  if (stdinStats.isFIFO() || stdinStats.isSocket())
     process.stdin.once('end', pollParent).once('error', pollParent).resume().unref();
   else pollParent();
 }

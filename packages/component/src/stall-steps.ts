@@ -8,7 +8,7 @@ import type { Timer, World } from '@kubelab/world';
 const ticksMs: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
 const tickDefaultMs = 2_000;
 /** A timer tick that is delayed by more than this indicates a stall. */
-const lateMs = 400;
+const stallThresholdMs = 400;
 /** Without a stall, a shortage of CPU time is recorded at most this often. */
 const shortageEveryMs = 10_000;
 
@@ -38,27 +38,27 @@ export function watchProcessStalls(
   let reportedLimit: number | undefined;
   let timer: Timer;
   const tick = () => {
-    const now = takeSample();
-    const elapsedMs = now.atMs - previousSample.atMs;
-    const throttledMs = (now.throttledMs ?? 0) - (previousSample.throttledMs ?? 0);
-    const cpuLimit = throttledMs > elapsedMs / 2 ? (now.cpuLimit ?? previousSample.cpuLimit) : undefined;
+    const sample = takeSample();
+    const elapsedMs = sample.atMs - previousSample.atMs;
+    const throttledMs = (sample.throttledMs ?? 0) - (previousSample.throttledMs ?? 0);
+    const cpuLimit = throttledMs > elapsedMs / 2 ? (sample.cpuLimit ?? previousSample.cpuLimit) : undefined;
     // Depending on the kernel, the time in the run queue may not include throttling.
-    const waitedMs = Math.max(now.waitedMs - previousSample.waitedMs, cpuLimit === undefined ? 0 : throttledMs);
-    const unexplainedMs = elapsedMs - tickMs - waitedMs - (now.ranMs - previousSample.ranMs);
-    previousSample = now;
+    const waitedMs = Math.max(sample.waitedMs - previousSample.waitedMs, cpuLimit === undefined ? 0 : throttledMs);
+    const unexplainedMs = elapsedMs - tickMs - waitedMs - (sample.ranMs - previousSample.ranMs);
+    previousSample = sample;
     timer = timers.setTimeout(tick, tickMs);
     const untilMs = tracer.nowMs();
     const earliestMs = untilMs - elapsedMs;
-    if (unexplainedMs > Math.max(lateMs, waitedMs)) {
+    if (unexplainedMs > Math.max(stallThresholdMs, waitedMs)) {
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
       const text = 'stops running: it is paused, or blocked by its machine';
       tracer.recordStep({ kind: 'component.stalled', subject, text, ...times });
       return;
     }
     const shouldReport =
-      cpuLimit !== reportedLimit || elapsedMs - tickMs > lateMs || now.atMs - shortageAtMs > shortageEveryMs;
-    if (waitedMs < Math.max(lateMs, elapsedMs / 2) || !shouldReport) return;
-    shortageAtMs = now.atMs;
+      cpuLimit !== reportedLimit || elapsedMs - tickMs > stallThresholdMs || sample.atMs - shortageAtMs > shortageEveryMs;
+    if (waitedMs < Math.max(stallThresholdMs, elapsedMs / 2) || !shouldReport) return;
+    shortageAtMs = sample.atMs;
     reportedLimit = cpuLimit;
     const share = `${(Math.min(waitedMs, elapsedMs) / 1_000).toFixed(1)} of ${(elapsedMs / 1_000).toFixed(1)} s`;
     const reason =

@@ -4,7 +4,7 @@ import type { ChildProcess, Timer, World } from '@kubelab/world';
 /** Delays the check, because a program that replaces its own table removes it for a moment. */
 const settleMs = 100;
 /** Time for `nft monitor` to start listening. One check afterwards finds tables that were removed earlier. */
-const listeningMs = 1_000;
+const monitorStartupMs = 1_000;
 /** `nft monitor` is started again at most once in this time. */
 const restartMs = 10_000;
 const commandTimeoutMs = 20_000;
@@ -80,8 +80,8 @@ export class TableWatch {
           return false;
         },
       });
-      void started.exited.then(() => this.#onExit(started));
-      this.#checkSoon(listeningMs);
+      void started.exited.then(() => this.#restartAfterExit(started));
+      this.#checkSoon(monitorStartupMs);
       return started;
     } catch (error) {
       log.warn({ error }, 'removed nftables rules are noticed only at the next change');
@@ -89,7 +89,7 @@ export class TableWatch {
     }
   }
 
-  async #onExit(child: ChildProcess): Promise<void> {
+  async #restartAfterExit(child: ChildProcess): Promise<void> {
     const monitor = this.#monitor;
     if (monitor === undefined || (await monitor) !== child) return;
     await this.#options.world.timers.sleep(restartMs);

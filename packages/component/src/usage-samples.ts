@@ -37,13 +37,13 @@ export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { c
   return scheduleSampling({ timers, nowMs: () => clock.nowMs() }, (timeMs) => {
     const atMs = clock.monotonicMs();
     if (atMs - previous.atMs < windowMinMs) return;
-    const now = metrics.read();
-    const totals = totalsOf(now);
+    const metricValues = metrics.read();
+    const totals = totalsOf(metricValues);
     const values: UsageValues = {
-      memory: now.sum('process_resident_memory_bytes'),
-      queued: now.sum('workqueue_depth'),
-      pending: now.sum('scheduler_pending_pods'),
-      openConnections: now.sum('kubelab_proxy_open_connections'),
+      memory: metricValues.sum('process_resident_memory_bytes'),
+      queued: metricValues.sum('workqueue_depth'),
+      pending: metricValues.sum('scheduler_pending_pods'),
+      openConnections: metricValues.sum('kubelab_proxy_open_connections'),
       ...ratesAndLatencies(previous.totals, totals, (atMs - previous.atMs) / 1_000),
     };
     previous = { atMs, totals };
@@ -51,15 +51,15 @@ export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { c
   });
 }
 
-function ratesAndLatencies(previous: Totals, now: Totals, seconds: number): UsageValues {
+function ratesAndLatencies(previous: Totals, current: Totals, seconds: number): UsageValues {
   const previousCounters = new Map(Object.entries(previous.counters));
-  const rates = Object.entries(now.counters).map(([name, total]) => [
+  const rates = Object.entries(current.counters).map(([name, total]) => [
     name,
     total === undefined ? undefined : Math.max(0, total - (previousCounters.get(name) ?? 0)) / seconds,
   ]);
-  const commit = latency(previous.commit, now.commit);
-  const fsync = latency(previous.fsync, now.fsync);
-  const request = latency(previous.request, now.request);
+  const commit = latencyBetween(previous.commit, current.commit);
+  const fsync = latencyBetween(previous.fsync, current.fsync);
+  const request = latencyBetween(previous.request, current.request);
   return {
     ...Object.fromEntries(rates),
     commit: commit?.mean,
@@ -68,7 +68,7 @@ function ratesAndLatencies(previous: Totals, now: Totals, seconds: number): Usag
     fsyncP99: fsync?.p99,
     request: request?.mean,
     requestP99: request?.p99,
-    scheduling: latency(previous.scheduling, now.scheduling)?.mean,
+    scheduling: latencyBetween(previous.scheduling, current.scheduling)?.mean,
   };
 }
 
@@ -76,17 +76,17 @@ function ratesAndLatencies(previous: Totals, now: Totals, seconds: number): Usag
  * Returns the mean and 99th percentile between two readings of a histogram, or undefined if it has no new
  * observations. The percentile is interpolated within its bucket, like Prometheus' histogram_quantile().
  */
-function latency(previous: Distribution | undefined, now: Distribution | undefined) {
-  const count = (now?.count ?? 0) - (previous?.count ?? 0);
-  if (now === undefined || count <= 0) return undefined;
-  const mean = (now.sum - (previous?.sum ?? 0)) / count;
+function latencyBetween(previous: Distribution | undefined, current: Distribution | undefined) {
+  const count = (current?.count ?? 0) - (previous?.count ?? 0);
+  if (current === undefined || count <= 0) return undefined;
+  const mean = (current.sum - (previous?.sum ?? 0)) / count;
   let rank = count * 0.99;
-  let lower = 0;
-  for (const [bucket, upper] of now.bounds.entries()) {
-    const inBucket = (now.counts[bucket] ?? 0) - (previous?.counts[bucket] ?? 0);
-    if (inBucket >= rank) return { mean, p99: lower + ((upper - lower) * rank) / inBucket };
-    rank -= inBucket;
-    lower = upper;
+  let lowerBound = 0;
+  for (const [bucket, upper] of current.bounds.entries()) {
+    const bucketCount = (current.counts[bucket] ?? 0) - (previous?.counts[bucket] ?? 0);
+    if (bucketCount >= rank) return { mean, p99: lowerBound + ((upper - lowerBound) * rank) / bucketCount };
+    rank -= bucketCount;
+    lowerBound = upper;
   }
-  return { mean, p99: Math.max(lower, mean) };
+  return { mean, p99: Math.max(lowerBound, mean) };
 }

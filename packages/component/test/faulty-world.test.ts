@@ -6,7 +6,7 @@ import { faultyWorld } from '../src/index.js';
 
 const bytes = new TextEncoder().encode('what is kept');
 
-async function inSimulation(body: (simulation: ReturnType<typeof createSimulation>) => Promise<void>) {
+async function runInSimulation(body: (simulation: ReturnType<typeof createSimulation>) => Promise<void>) {
   const simulation = createSimulation({ seed: 1 });
   let isDone = false;
   const result = body(simulation).finally(() => {
@@ -18,7 +18,7 @@ async function inSimulation(body: (simulation: ReturnType<typeof createSimulatio
 }
 
 t.test('an fsync delay applies to every sync until the fault is removed', async (t) => {
-  await inSimulation(async (simulation) => {
+  await runInSimulation(async (simulation) => {
     const { world, faults } = faultyWorld(simulation.world('a'));
     const measureMs = async (work: () => Promise<unknown>) => {
       const startedAtMs = world.clock.monotonicMs();
@@ -43,18 +43,18 @@ t.test('an fsync delay applies to every sync until the fault is removed', async 
 });
 
 t.test('on a full disk, writes fail while existing files can be read and removed', async (t) => {
-  await inSimulation(async (simulation) => {
+  await runInSimulation(async (simulation) => {
     const { world, faults } = faultyWorld(simulation.world('a'));
     const { disk } = world;
     const file = await disk.open('f', { create: true });
     await file.write(0, [bytes]);
     await disk.writeFileAtomic('old', 'content');
     faults.disk = { full: true };
-    const noSpace = { name: 'DiskError', code: 'noSpace' };
-    await t.rejects(file.write(12, [bytes]), noSpace);
-    await t.rejects(disk.writeFileAtomic('old', 'more'), noSpace);
-    await t.rejects(disk.open('new', { create: true }), noSpace);
-    await t.rejects(disk.makeDirectory('folder'), noSpace);
+    const noSpaceError = { name: 'DiskError', code: 'noSpace' };
+    await t.rejects(file.write(12, [bytes]), noSpaceError);
+    await t.rejects(disk.writeFileAtomic('old', 'more'), noSpaceError);
+    await t.rejects(disk.open('new', { create: true }), noSpaceError);
+    await t.rejects(disk.makeDirectory('folder'), noSpaceError);
     t.equal(await disk.freeBytes('.'), 0);
     t.equal(new TextDecoder().decode(await disk.readFile('old')), 'content');
     await (await disk.open('old', { create: true })).close();
@@ -79,7 +79,7 @@ t.test('clock skew shifts the wall clock but not the monotonic clock', async (t)
 });
 
 t.test('clock skew does not affect the timestamps of recorded messages', async (t) => {
-  await inSimulation(async (simulation) => {
+  await runInSimulation(async (simulation) => {
     const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'a', organizations: [] } };
     const address = { host: 'a', port: 1 };
     const createContext = (host: string) => {

@@ -23,21 +23,21 @@ t.test('flags are parsed by their type, with defaults', async (t) => {
 });
 
 t.test('for a wrong command line, the error has the flag and its expected value', async (t) => {
-  const listen = ['--listen', 'h:1'];
+  const listenArgs = ['--listen', 'h:1'];
   for (const [args, message] of [
     [[], /--listen is required: where it listens/],
     [['--listen'], /--listen/],
-    [[...listen, '--bogus', '1'], /--bogus/],
-    [[...listen, 'stray'], /stray/],
+    [[...listenArgs, '--bogus', '1'], /--bogus/],
+    [[...listenArgs, 'stray'], /stray/],
     [['--listen', 'h:70000'], /--listen must be HOST:PORT, not 'h:70000'/],
-    [[...listen, '--count', '1.5'], /--count must be a whole number, not '1.5'/],
-    [[...listen, '--peers', 'h:1'], /--peers must be NAME=HOST:PORT/],
-    [[...listen, '--cidr', 'ten'], /--cidr must be a CIDR like/],
+    [[...listenArgs, '--count', '1.5'], /--count must be a whole number, not '1.5'/],
+    [[...listenArgs, '--peers', 'h:1'], /--peers must be NAME=HOST:PORT/],
+    [[...listenArgs, '--cidr', 'ten'], /--cidr must be a CIDR like/],
     [
-      [...listen, '--ranges', '10.0.0.0/8,10.1.0.0/16'],
+      [...listenArgs, '--ranges', '10.0.0.0/8,10.1.0.0/16'],
       /--ranges must be a CIDR .* or one of each IP family/,
     ],
-    [[...listen, '--ranges', '10.0.0.0/8,'], /--ranges must be a CIDR/],
+    [[...listenArgs, '--ranges', '10.0.0.0/8,'], /--ranges must be a CIDR/],
   ] as const) {
     t.throws(() => parseFlags(specs, args), { message });
     t.throws(() => parseFlags(specs, args), FlagError);

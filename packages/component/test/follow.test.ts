@@ -11,13 +11,13 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
     writable: async () => undefined,
   };
   const recent = Array.from({ length: 4_500 }, (_, index) => index);
-  let listeners = 0;
+  let listenerCount = 0;
   const feed: Feed<number> = {
     recent,
     subscribe: () => {
-      listeners += 1;
+      listenerCount += 1;
       return () => {
-        listeners -= 1;
+        listenerCount -= 1;
       };
     },
     plain: (index) => ({ at: index }),
@@ -28,5 +28,5 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
     recent.map((index) => ({ at: index })),
   );
   t.equal(sentBatches.length, 3, '4,500 records are sent in batches of up to 2,000');
-  t.equal(listeners, 0);
+  t.equal(listenerCount, 0);
 });

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { keepHealthFiles } from '../src/health-files.adapter.js';
+import { maintainHealthFiles } from '../src/health-files.adapter.js';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../../..');
 const world = createRealWorld({ host: 'test' });
@@ -34,7 +34,7 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   const directory = t.testdir();
   const hasHealthFile = (state: string) => existsSync(join(directory, `tiny-0.${state}`));
   let isReady = false;
-  const healthFiles = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
+  const healthFiles = maintainHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
   t.teardown(() => healthFiles.stop());
   t.strictSame([hasHealthFile('running'), hasHealthFile('ready')], [true, false]);
   const pendingCheck = runHealthCheck(directory);
@@ -74,6 +74,6 @@ t.test('the health check returns immediately if the previous check was interrupt
   writeFileSync(join(directory, 'tiny-0.mark.1'), '');
   const heartbeatTimer = setInterval(() => writeFileSync(readyFile, ''), 100);
   t.teardown(() => clearInterval(heartbeatTimer));
-  const late = world.timers.sleep(5_000).then(() => 'it watches');
-  t.match(await Promise.race([runHealthCheck(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });
+  const timeout = world.timers.sleep(5_000).then(() => 'it watches');
+  t.match(await Promise.race([runHealthCheck(directory), timeout]), { code: 0, stdout: 'tiny-0 is ready' });
 });

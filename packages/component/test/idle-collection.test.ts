@@ -1,15 +1,15 @@
 import t from 'tap';
-import { idleCollector } from '../src/idle-collection.adapter.js';
+import { createIdleCollector } from '../src/idle-collection.adapter.js';
 
 const mebibyte = 2 ** 20;
 
 /**
- * A fake process for `idleCollector`, in which a garbage collection frees all garbage. `live` is the memory
+ * A fake process for `createIdleCollector`, in which a garbage collection frees all garbage. `live` is the memory
  * that it still needs.
  */
 function fakeProcess() {
   const usage = { live: 20 * mebibyte, garbage: 10 * mebibyte, buffers: 0, cpuMs: 0, collections: 0 };
-  const check = idleCollector(
+  const check = createIdleCollector(
     async () => {
       usage.collections += 1;
       usage.garbage = 0;

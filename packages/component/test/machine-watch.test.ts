@@ -31,11 +31,11 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
   const tls = { caPem: '', certPem: '', keyPem: '', identity };
   const connect = (host: string) =>
     network.connect({ address: { host, port: 1 }, tls, messageBytesMax: 1, timeoutMs: 1 });
-  const lock = `${folder}/machine-1`;
+  const lockPath = `${folder}/machine-1`;
   for (const host of ['machine-1', '192.0.2.101']) {
-    const machine = spawn(machineScript, [lock, '192.0.2.101']);
+    const machine = spawn(machineScript, [lockPath, '192.0.2.101']);
     t.teardown(() => machine.kill());
-    while (!existsSync(lock)) await setTimeout(10);
+    while (!existsSync(lockPath)) await setTimeout(10);
     const closeCodes: number[] = [];
     (await connect(host)).start({ message: noop, drain: noop, close: (code) => closeCodes.push(code) });
     await setTimeout(10);
@@ -46,7 +46,7 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     // 1006 is the WebSocket code for an abnormal closure.
     t.strictSame(closeCodes, [1006]);
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
-    rmSync(lock);
+    rmSync(lockPath);
   }
   for (const unwatchedHost of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(unwatchedHost), unresponsive);
 });

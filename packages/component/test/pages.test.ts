@@ -32,10 +32,10 @@ interface HttpResult {
 async function httpsGet(port: number, path: string, certName: string | undefined): Promise<HttpResult> {
   const { caPem } = await tlsOf('scheduler-0');
   const material = certName === undefined ? undefined : await tlsOf(certName);
-  const identity = material === undefined ? {} : { cert: material.certPem, key: material.keyPem };
+  const clientCertificate = material === undefined ? {} : { cert: material.certPem, key: material.keyPem };
   return new Promise((resolve, reject) => {
-    const outgoing = request(
-      { host: '127.0.0.1', port, path, ca: caPem, servername: 'scheduler-0', agent: false, ...identity },
+    const httpRequest = request(
+      { host: '127.0.0.1', port, path, ca: caPem, servername: 'scheduler-0', agent: false, ...clientCertificate },
       (response) => {
         let text = '';
         response.setEncoding('utf8');
@@ -45,8 +45,8 @@ async function httpsGet(port: number, path: string, certName: string | undefined
         response.on('end', () => resolve({ code: response.statusCode ?? 0, text }));
       },
     );
-    outgoing.on('error', reject);
-    outgoing.end();
+    httpRequest.on('error', reject);
+    httpRequest.end();
   });
 }
 

@@ -48,12 +48,12 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
   // The file watch does not keep the process alive, so this timer does.
   const keepAliveTimer = setInterval(() => {}, 1_000);
   t.teardown(() => clearInterval(keepAliveTimer));
-  let logged = (_line: string) => {};
+  let onLogLine = (_line: string) => {};
   const { log } = createTelemetry({
     component: 'test',
     instance: 'test-0',
     world: createRealWorld({ host: 'test' }),
-    destination: { write: (line) => logged(line) },
+    destination: { write: (line) => onLogLine(line) },
   });
   replace('a:1');
   const readFlags = () => parseFlags(specs, [], readPeersFile(path, knownFlags));
@@ -61,7 +61,7 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
   watchPeersFile(path, log, () => updateFlags(flags, readFlags()));
   replace('no port');
   t.match(
-    await new Promise((resolve) => (logged = resolve)),
+    await new Promise((resolve) => (onLogLine = resolve)),
     /must be HOST:PORT.*keeping the previous values/,
   );
   t.strictSame(flags.apiserver.current, [{ host: 'a', port: 1 }]);

@@ -4,8 +4,8 @@ import { FlagError } from '../src/flags.js';
 import { announceReady } from '../src/ready-notice.adapter.js';
 
 t.test('standard output stays open after the readiness notification', async (t) => {
-  const notice = new URL('../src/ready-notice.adapter.js', import.meta.url);
-  const script = `import { announceReady } from '${notice}';
+  const moduleUrl = new URL('../src/ready-notice.adapter.js', import.meta.url);
+  const script = `import { announceReady } from '${moduleUrl}';
     announceReady(1, { role: () => 'leader', ready: () => true });
     console.log('a line of the log');`;
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });

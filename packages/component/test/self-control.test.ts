@@ -27,7 +27,7 @@ const tlsOf = (name: string) =>
     keyFile: pkiPath(name, 'key'),
   });
 /** The test component has no pods. It writes this file when it is told to kill them. */
-const machineFile = join(directory, 'machine');
+const podsKilledMarker = join(directory, 'machine');
 const waitTimeoutMs = 30_000;
 let port = 0;
 let child: ChildProcess | undefined;
@@ -63,7 +63,7 @@ function tinyArguments(): string[] {
   const flags = {
     name: 'tiny-0',
     listen: `127.0.0.1:${port}`,
-    file: machineFile,
+    file: podsKilledMarker,
     'log-level': 'silent',
     'ca-file': pkiPath('ca', 'crt'),
     'cert-file': pkiPath('tiny-0', 'crt'),
@@ -188,12 +188,12 @@ t.test('a stopped component does not listen until it is started again', async (t
   await waitUntil(async () => (await tryGetStatus(port)) === undefined);
   t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'down' });
   t.equal(child?.exitCode, null, 'the process keeps running');
-  t.notOk(existsSync(machineFile));
+  t.notOk(existsSync(podsKilledMarker));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
   t.equal(await waitForExit(), 0);
   await startComponent();
   await sendRequest(port, 'debug.process', { action: 'stop', wholeNode: true });
-  await waitUntil(async () => existsSync(machineFile));
+  await waitUntil(async () => existsSync(podsKilledMarker));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
   t.equal(await waitForExit(), 0);
 });
@@ -201,13 +201,13 @@ t.test('a stopped component does not listen until it is started again', async (t
 t.test(
   'a stopped component applies further faults without running again, even with a full disk',
   async (t) => {
-    rmSync(machineFile);
+    rmSync(podsKilledMarker);
     await startComponent();
     const holdPort = port + holdPortOffset;
     await sendRequest(port, 'debug.disk.set', { full: true });
     await sendRequest(port, 'debug.process', { action: 'stop' });
     await sendRequest(holdPort, 'debug.process', { action: 'stop', wholeNode: true });
-    t.ok(existsSync(machineFile), 'the pods are killed');
+    t.ok(existsSync(podsKilledMarker), 'the pods are killed');
     await sendRequest(holdPort, 'debug.process', { action: 'pause' });
     t.strictSame(await sendRequest(holdPort, 'debug.status'), { held: 'asleep', hasStopped: true });
     await t.rejects(sendRequest(holdPort, 'debug.process', { action: 'start' }), { code: 'invalidArgument' });
@@ -247,13 +247,13 @@ t.test('with --exit-with-parent a component exits when the process that started 
     const options = { stdio: [input, 'ignore', 'ignore'], detached: true };
     require('node:child_process').spawn(process.execPath, command, options);
     setInterval(() => {}, 1_000);`;
-  for (const input of ['pipe', 'ignore']) {
-    const parent = spawn(process.execPath, ['-e', script, input, ...tinyArguments(), '--exit-with-parent'], {
+  for (const stdinMode of ['pipe', 'ignore']) {
+    const parent = spawn(process.execPath, ['-e', script, stdinMode, ...tinyArguments(), '--exit-with-parent'], {
       stdio: 'ignore',
     });
     await waitUntil(async () => (await tryGetStatus(port)) !== undefined);
     parent.kill('SIGKILL');
     await waitUntil(async () => (await tryGetStatus(port)) === undefined);
-    t.pass(`with the standard input: ${input}`);
+    t.pass(`with the standard input: ${stdinMode}`);
   }
 });

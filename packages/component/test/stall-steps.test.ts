@@ -23,7 +23,7 @@ const cases = [
   ['its own work', { ranMs: 4_900, waitedMs: 0 }, []],
 ] as const;
 
-for (const [reason, cpuTimesAfterStall, kinds] of cases)
+for (const [reason, cpuTimesAfterStall, expectedStepKinds] of cases)
   t.test(`a stall is classified correctly when its cause is ${reason}`, async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('dns-0');
@@ -43,6 +43,6 @@ for (const [reason, cpuTimesAfterStall, kinds] of cases)
       (telemetry.journal.read('steps', 0, 2 ** 20)?.lines ?? [])
         .map((line) => JSON.parse(line))
         .map(({ kind, cpuLimit = '' }) => `${kind} ${cpuLimit}`.trim()),
-      kinds,
+      expectedStepKinds,
     );
   });

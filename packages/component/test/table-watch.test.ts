@@ -5,8 +5,8 @@ import { TableWatch } from '../src/table-watch.js';
 
 t.test('an nftables table created while nft lists the tables is not reported as removed', async (t) => {
   const real = createRealWorld({ host: 'component-test' });
-  const lost: string[] = [];
-  const watchTable = (table: string) => watch.watch(table, () => lost.push(table));
+  const removedTables: string[] = [];
+  const watchTable = (table: string) => watch.watch(table, () => removedTables.push(table));
   const world: World = {
     ...real,
     processes: {
@@ -25,6 +25,6 @@ t.test('an nftables table created while nft lists the tables is not reported as 
   t.teardown(() => watch.stop());
   watchTable('ip kept');
   watchTable('ip gone');
-  while (lost.length === 0) await real.timers.sleep(10);
-  t.strictSame(lost, ['ip gone']);
+  while (removedTables.length === 0) await real.timers.sleep(10);
+  t.strictSame(removedTables, ['ip gone']);
 });

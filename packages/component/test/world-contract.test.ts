@@ -29,7 +29,7 @@ const textOf = (data: Uint8Array) => Buffer.from(data).toString();
 
 type ContractTest = (t: Test, world: World, folder: string) => Promise<void>;
 
-function inEachWorld(title: string, runTest: ContractTest): void {
+function testInEachWorld(title: string, runTest: ContractTest): void {
   t.test(`real: ${title}`, (t) => runTest(t, real, t.testdir()));
   t.test(`in one process: ${title}`, (t) =>
     runTest(t, { ...real, network: createInProcessNetwork(real.timers) }, t.testdir()),
@@ -41,14 +41,14 @@ function inEachWorld(title: string, runTest: ContractTest): void {
   });
 }
 
-async function waitUntil({ timers }: World, isReached: () => boolean): Promise<void> {
-  for (let waitedMs = 0; !isReached(); waitedMs += 5) {
-    if (waitedMs > 20_000) throw new Error(`not reached: ${isReached}`);
+async function waitUntil({ timers }: World, condition: () => boolean): Promise<void> {
+  for (let waitedMs = 0; !condition(); waitedMs += 5) {
+    if (waitedMs > 20_000) throw new Error(`not reached: ${condition}`);
     await timers.sleep(5);
   }
 }
 
-function observe(connection: Connection) {
+function recordConnection(connection: Connection) {
   const messages: string[] = [];
   const closeEvents: string[] = [];
   connection.start({
@@ -60,11 +60,11 @@ function observe(connection: Connection) {
 }
 
 async function connectPair(t: Test, world: World, port = 0) {
-  const acceptedConnections: ReturnType<typeof observe>[] = [];
-  const accept = (connection: Connection) => acceptedConnections.push(observe(connection));
+  const acceptedConnections: ReturnType<typeof recordConnection>[] = [];
+  const accept = (connection: Connection) => acceptedConnections.push(recordConnection(connection));
   const listener = await world.network.listen({ ...serverOptions, address: { host, port }, accept });
   t.teardown(() => listener.close());
-  const client = observe(await world.network.connect({ ...clientOptions, address: listener.address }));
+  const client = recordConnection(await world.network.connect({ ...clientOptions, address: listener.address }));
   await waitUntil(world, () => acceptedConnections.length > 0);
   const [server] = acceptedConnections;
   if (server === undefined) throw new Error('expected an accepted connection');
@@ -72,7 +72,7 @@ async function connectPair(t: Test, world: World, port = 0) {
   return { listener, client, server, untilClosed };
 }
 
-inEachWorld('messages arrive whole and in order, from a known peer', async (t, world) => {
+testInEachWorld('messages arrive whole and in order, from a known peer', async (t, world) => {
   const { client, server } = await connectPair(t, world);
   client.connection.send(toBuffers('a', 'b'));
   client.connection.send(toBuffers('c'));
@@ -84,7 +84,7 @@ inEachWorld('messages arrive whole and in order, from a known peer', async (t, w
   t.equal(client.connection.peer.commonName, 'server');
 });
 
-inEachWorld('a close follows the last message, and each side hears of it once', async (t, world) => {
+testInEachWorld('a close follows the last message, and each side hears of it once', async (t, world) => {
   // Several rounds, because the simulated delays are random.
   for (let round = 0; round < 5; round += 1) {
     const { client, server, untilClosed } = await connectPair(t, world);
@@ -97,7 +97,7 @@ inEachWorld('a close follows the last message, and each side hears of it once', 
   }
 });
 
-inEachWorld("a message above the receiver's limit closes the connection", async (t, world) => {
+testInEachWorld("a message above the receiver's limit closes the connection", async (t, world) => {
   for (const [sender, to, limit] of [
     ['client', 'server', 100],
     ['server', 'client', 50],
@@ -112,7 +112,7 @@ inEachWorld("a message above the receiver's limit closes the connection", async 
   }
 });
 
-inEachWorld('closing a listener ends its own connections and frees its address', async (t, world) => {
+testInEachWorld('closing a listener ends its own connections and frees its address', async (t, world) => {
   const { listener, untilClosed } = await connectPair(t, world);
   const otherPair = await connectPair(t, world);
   const { address } = listener;
@@ -127,7 +127,7 @@ inEachWorld('closing a listener ends its own connections and frees its address',
   t.strictSame(otherPair.client.closeEvents, []);
 });
 
-inEachWorld('a file is written, read and truncated at positions', async (t, { disk }, folder) => {
+testInEachWorld('a file is written, read and truncated at positions', async (t, { disk }, folder) => {
   const path = `${folder}/file`;
   await t.rejects(disk.open(path), { code: 'notFound' });
   const file = await disk.open(path, { create: true });
@@ -142,7 +142,7 @@ inEachWorld('a file is written, read and truncated at positions', async (t, { di
   t.equal(await disk.fileSize(path), 0);
 });
 
-inEachWorld('a file shares no memory with its writer or reader', async (t, { disk }, folder) => {
+testInEachWorld('a file shares no memory with its writer or reader', async (t, { disk }, folder) => {
   const [path, data] = [`${folder}/file`, Buffer.from('kept')];
   await disk.writeFileAtomic(path, data);
   data.fill(0);
@@ -150,7 +150,7 @@ inEachWorld('a file shares no memory with its writer or reader', async (t, { dis
   t.equal(textOf(await disk.readFile(path)), 'kept');
 });
 
-inEachWorld('names are listed, replaced, and removed with their content', async (t, { disk }, folder) => {
+testInEachWorld('names are listed, replaced, and removed with their content', async (t, { disk }, folder) => {
   await disk.makeDirectory(`${folder}/outer/inner`);
   for (const name of ['b', 'a', 'outer/c']) await disk.writeFileAtomic(`${folder}/${name}`, name);
   t.strictSame(await disk.list(folder), ['a', 'b', 'outer']);
@@ -161,7 +161,7 @@ inEachWorld('names are listed, replaced, and removed with their content', async 
   t.strictSame([await disk.list(folder), await disk.exists(`${folder}/outer`)], [['b'], false]);
 });
 
-inEachWorld(
+testInEachWorld(
   'a lock has one holder, and the next one can wait for it',
   async (t, { disk, timers }, folder) => {
     const firstLock = await disk.lock(folder, { holder: 'member', waitMs: 0 });
@@ -174,7 +174,7 @@ inEachWorld(
   },
 );
 
-inEachWorld('timers run until they are cancelled, and a sleep until it is aborted', async (t, world) => {
+testInEachWorld('timers run until they are cancelled, and a sleep until it is aborted', async (t, world) => {
   const { timers, clock } = world;
   const startedMs = clock.monotonicMs();
   timers.setTimeout(() => t.fail('a cancelled timeout ran'), 1).cancel();

@@ -15,13 +15,13 @@ export interface Interval {
  * - `endpoints`: the Service had no ready endpoint
  * - `components`: every component on the path was down or not responding
  */
-export type Method = 'etcd-requests' | 'connections' | 'sockets' | 'client' | 'endpoints' | 'components';
+export type EvidenceSource = 'etcd-requests' | 'connections' | 'sockets' | 'client' | 'endpoints' | 'components';
 
 export interface StateInterval extends Interval {
   /** `up` needs an observed success. `down` means that at least some requests failed or would have failed. */
   readonly state: 'up' | 'down' | 'not-observed';
   /** Empty if the state is `not-observed`. */
-  readonly evidence: readonly Method[];
+  readonly evidence: readonly EvidenceSource[];
   /** The state is `down`, but other requests succeeded meanwhile. */
   readonly isPartial?: true | undefined;
 }

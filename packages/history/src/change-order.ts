@@ -1,7 +1,7 @@
 import type { Change } from './changes.js';
 
 /** Writes that were sent at least this far apart are assumed to have been stored in that order. */
-const overlapMs = 15_000;
+const reorderWindowMs = 15_000;
 
 /**
  * Sorts recorded object writes by etcd revision if their times are close, and otherwise by time. Neither key
@@ -12,7 +12,7 @@ export function sortChanges<T extends Pick<Change, 'timeMs' | 'revision'>>(chang
   const sorted: T[] = [];
   for (const change of changes.toSorted((a, b) => a.timeMs - b.timeMs)) {
     const predecessorIndex = sorted.findLastIndex(
-      ({ revision, timeMs }) => revision <= change.revision || change.timeMs - timeMs > overlapMs,
+      ({ revision, timeMs }) => revision <= change.revision || change.timeMs - timeMs > reorderWindowMs,
     );
     sorted.splice(predecessorIndex + 1, 0, change);
   }

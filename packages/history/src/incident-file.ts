@@ -28,8 +28,8 @@ export function redactIncident(recorded: Incident): Incident {
 
 /** Renders a redacted incident as markup. The parent element must have the CSS class `story`. */
 export function savedIncident(incident: Incident, options: { readonly all: boolean }): Markup[] {
-  const links = { step: (number: number) => `#step-${number}`, related: () => [] };
-  return [headingMarkup(incident), incidentMarkup(incident, timelineRows(incident, options), links)];
+  const timelineLinks = { step: (number: number) => `#step-${number}`, related: () => [] };
+  return [headingMarkup(incident), incidentMarkup(incident, timelineRows(incident, options), timelineLinks)];
 }
 
 /**

@@ -46,16 +46,16 @@ export function findHandover({ steps }: Incident, exitStep: IncidentStep): Hando
   const victim = componentOf(exitStep.subject) ?? exitStep.instance;
   const commandStep = causesOf(exitStep, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
   const fromMs = (commandStep ?? exitStep).timeMs;
-  const later = steps.filter(({ timeMs }) => timeMs >= fromMs);
+  const laterSteps = steps.filter(({ timeMs }) => timeMs >= fromMs);
   return {
     victim,
     fromMs,
-    succession: later.find((step) => isSuccession(step) && componentKindOf(step.instance) === componentKindOf(victim)),
-    readyStep: later.find(({ kind, subject }) => kind === 'component.ready' && subject === exitStep.subject),
+    succession: laterSteps.find((step) => isTakeoverStep(step) && componentKindOf(step.instance) === componentKindOf(victim)),
+    readyStep: laterSteps.find(({ kind, subject }) => kind === 'component.ready' && subject === exitStep.subject),
   };
 }
 
-export function isSuccession({ kind }: IncidentStep): boolean {
+export function isTakeoverStep({ kind }: IncidentStep): boolean {
   return kind === 'raft.elected' || kind === 'lease.acquired';
 }
 

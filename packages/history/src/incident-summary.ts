@@ -1,4 +1,4 @@
-import { lossTexts, outcomeText, spanText } from './incident-words.js';
+import { missingStepsTexts, outcomeText, spanText } from './incident-words.js';
 import type { Incident } from './incidents.js';
 import { timelineRows, waitedMs } from './timeline.js';
 
@@ -10,13 +10,13 @@ export interface SummarySection {
 /** Returns the summary sections at the top of an incident report. Empty sections are left out. */
 export function summaryOf(incident: Incident): SummarySection[] {
   const { effect, remedies = [] } = incident;
-  const losses = lossTexts(incident).map((text) => `Incomplete: ${text}.`);
+  const incompleteNotes = missingStepsTexts(incident).map((text) => `Incomplete: ${text}.`);
   const sections: SummarySection[] = [
     { heading: 'Impact', paragraphs: effect?.impact ?? [effect?.noticed ?? 'Unknown.'] },
     { heading: 'Cause', paragraphs: causeTexts(incident) },
     { heading: 'Recovery', paragraphs: recoveryTexts(incident) },
     { heading: 'Next step', paragraphs: remedies },
-    { heading: 'Caveats', paragraphs: [...(effect?.caveats ?? []), ...losses] },
+    { heading: 'Caveats', paragraphs: [...(effect?.caveats ?? []), ...incompleteNotes] },
   ];
   return sections.filter(({ paragraphs }) => paragraphs.length > 0);
 }
@@ -33,7 +33,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
   const failureTexts = effect === undefined ? [] : [effect.failure];
   const isSymptomFirst = symptom !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
   if (changeStep === undefined && !isSymptomFirst) return failureTexts;
-  const isCertain = steps.some(({ causes }) =>
+  const isChangeConfirmed = steps.some(({ causes }) =>
     causes.some(({ step, inferred }) => step === changeStep?.number && !inferred),
   );
   const texts = [
@@ -41,7 +41,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
     ...(findingStep === undefined ? [] : [`${findingStep.instance} ${findingStep.text}.`]),
     ...(changeStep === undefined
       ? []
-      : [`${isCertain ? 'Change' : 'Suspected change (inferred)'}: ${changeStep.instance} ${changeStep.text}`]),
+      : [`${isChangeConfirmed ? 'Change' : 'Suspected change (inferred)'}: ${changeStep.instance} ${changeStep.text}`]),
   ];
   return texts.length > 0 ? texts : ['Unknown.'];
 }

@@ -140,7 +140,7 @@ export function foldedText(foldedSteps: readonly IncidentStep[], startMs: number
 }
 
 /** Returns a sentence for each reason why the report may lack steps. */
-export function lossTexts({ omitted, gaps, startMs }: Incident): string[] {
+export function missingStepsTexts({ omitted, gaps, startMs }: Incident): string[] {
   const droppedTexts = gaps.map(
     ({ source, count, timeMs }) =>
       `${source} dropped ${pluralize(count, 'step')} before ${offsetText(timeMs - startMs)}, which history-0 had not read in time`,

@@ -37,7 +37,7 @@ export function endpointText({ kind, key }: FlowEndpoint): string {
   return `${kind === 'service' ? 'service/' : ''}${shortKey(key)}`;
 }
 
-export function involves({ client, server }: PodFlow, endpoint: FlowEndpoint): boolean {
+export function flowInvolves({ client, server }: PodFlow, endpoint: FlowEndpoint): boolean {
   return [client, server].some(({ kind, key }) => kind === endpoint.kind && key === endpoint.key);
 }
 

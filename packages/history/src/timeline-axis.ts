@@ -36,7 +36,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   const rowOf = new Map(
     rows.flatMap((row) => [row.step, ...row.folded].map((step) => [step, row.step.number])),
   );
-  const mark = (step: IncidentStep) =>
+  const renderStepMark = (step: IncidentStep) =>
     element('a', {
       class: classNames('story-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
       style: `left:${percent(scale.positionOf(step.timeMs))}`,
@@ -47,7 +47,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   const componentKinds = [...new Set(incident.steps.map(({ instance }) => componentKindOf(instance)))];
   const componentTracks = componentKinds.map((family) => {
     const steps = incident.steps.filter(({ instance }) => componentKindOf(instance) === family);
-    return track(element('span', {}, family), steps.map(mark), family);
+    return track(element('span', {}, family), steps.map(renderStepMark), family);
   });
   const chart = element(
     'div',
@@ -59,7 +59,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
     ...componentTracks,
     ...overlapTracks(incident, scale),
   );
-  return element('section', { class: 'story-card' }, chart, legendOf(chart));
+  return element('section', { class: 'story-card' }, chart, renderLegend(chart));
 }
 
 /** The meaning of each shape, by its class. */
@@ -75,7 +75,7 @@ const legendLabels = {
 };
 
 /** Explains the shapes that the chart contains. */
-function legendOf(chart: Markup): Markup {
+function renderLegend(chart: Markup): Markup {
   const classesIn = (markup: Markup): string[] =>
     typeof markup === 'string'
       ? []
@@ -261,7 +261,7 @@ function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: Timelin
 function renderBackground(incident: Incident, scale: TimeScale): Markup {
   const { startMs, recoveredMs, state, effect, repairedMs } = incident;
   const recoveryPosition = recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
-  const outage = {
+  const outageAttributes = {
     class: 'story-outage',
     style:
       effect === undefined
@@ -272,7 +272,7 @@ function renderBackground(incident: Incident, scale: TimeScale): Markup {
   return element(
     'div',
     { class: 'story-scale' },
-    element('div', outage),
+    element('div', outageAttributes),
     ...scale.cuts.map(({ from, to, ms }) =>
       element('div', {
         class: 'story-cut',

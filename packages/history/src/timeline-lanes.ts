@@ -1,7 +1,7 @@
 import type { IncidentStep } from './incidents.js';
 import { componentKindOf } from './timeline.js';
 
-const lanesWidth = 330;
+const totalWidth = 330;
 const laneWidthMin = 24;
 const laneWidthMax = 56;
 /** Horizontal offsets in pixels, for arrows that must bypass other steps in the same lane. */
@@ -26,7 +26,7 @@ export interface LaneRow {
   readonly arrivingStrokes: readonly Stroke[];
   /** Lines from earlier rows to later ones. */
   readonly passing: readonly Stroke[];
-  readonly leaving: Stroke | undefined;
+  readonly leavingStroke: Stroke | undefined;
 }
 
 export interface Lanes {
@@ -54,12 +54,12 @@ interface Track {
  * Lays out the sequence diagram of an incident report, in pixels. Each component instance gets a lane
  * (column). Lanes are grouped by component kind, in order of first appearance.
  */
-export function lanesOf(steps: readonly IncidentStep[]): Lanes {
+export function layOutLanes(steps: readonly IncidentStep[]): Lanes {
   const instances = [...new Set(steps.map(({ instance }) => instance))];
   const componentKinds = instances.map(componentKindOf);
   const rank = (instance: string) => componentKinds.indexOf(componentKindOf(instance));
   instances.sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, 'en', { numeric: true }));
-  const fittingWidth = 2 * Math.floor(lanesWidth / instances.length / 2);
+  const fittingWidth = 2 * Math.floor(totalWidth / instances.length / 2);
   const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, fittingWidth));
   const xOf = (instance: string) => (instances.indexOf(instance) + 0.5) * laneWidth;
   const tracks = tracksOf(steps, xOf);
@@ -74,7 +74,7 @@ export function lanesOf(steps: readonly IncidentStep[]): Lanes {
           .map(({ isMain, inferred }) => ({ x, isMain, inferred })),
       ),
       passing: uniqueStrokes(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
-      leaving: rowTrack === undefined ? undefined : strokeBelow(rowTrack, row),
+      leavingStroke: rowTrack === undefined ? undefined : strokeBelow(rowTrack, row),
     };
   });
   return { laneWidth, lanes: instances.map((instance) => ({ instance, x: xOf(instance) })), rows };
@@ -90,21 +90,21 @@ function tracksOf(steps: readonly IncidentStep[], xOf: (instance: string) => num
     );
     const toRow = effects.at(-1)?.row;
     if (toRow === undefined) return;
-    const middle = xOf(cause.instance);
+    const laneCenterX = xOf(cause.instance);
     const passesSteps = steps.slice(fromRow + 1, toRow).some(({ instance }) => instance === cause.instance);
     const isFree = (x: number) => !tracks.some((track) => track.x === x && track.toRow > fromRow);
-    const sideXs = sideTracks.map((offset) => middle + offset);
-    const x = passesSteps ? (sideXs.find(isFree) ?? sideXs.at(-1) ?? middle) : middle;
+    const sideXs = sideTracks.map((offset) => laneCenterX + offset);
+    const x = passesSteps ? (sideXs.find(isFree) ?? sideXs.at(-1) ?? laneCenterX) : laneCenterX;
     tracks.push({ x, fromRow, toRow, effects });
   });
   return tracks;
 }
 
 function strokeBelow({ x, effects }: Track, row: number): Stroke {
-  const later = effects.filter((effect) => effect.row > row);
-  const main = later.filter(({ isMain }) => isMain);
-  const shownEffects = main.length > 0 ? main : later;
-  return { x, isMain: main.length > 0, inferred: shownEffects.every(({ inferred }) => inferred) };
+  const laterEffects = effects.filter((effect) => effect.row > row);
+  const mainEffects = laterEffects.filter(({ isMain }) => isMain);
+  const shownEffects = mainEffects.length > 0 ? mainEffects : laterEffects;
+  return { x, isMain: mainEffects.length > 0, inferred: shownEffects.every(({ inferred }) => inferred) };
 }
 
 /**

@@ -35,11 +35,11 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   const times = [...new Set(eventTimes)].sort((a, b) => a - b);
   const pauses = times.slice(1).map((toMs, index) => ({ fromMs: times[index] ?? toMs, toMs }));
   const lengthOf = ({ fromMs, toMs }: Pause) => toMs - fromMs;
-  const isIdle = (pause: Pause) =>
+  const isUnexplainedPause = (pause: Pause) =>
     lengthOf(pause) > pauseUncutMaxMs &&
     (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
-  const pausesToScale = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
+  const pausesToScale = pauses.filter((pause) => pause.toMs <= recoveredMs && !isUnexplainedPause(pause));
   const toScaleMs = pausesToScale.reduce((sum, pause) => sum + lengthOf(pause), 0);
   // If there was no outage, no part of the axis needs true proportions.
   const baseMs = toScaleMs > 0 ? toScaleMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
@@ -73,8 +73,8 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   return { positionOf, ticks, cuts };
 }
 
-const intervalsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5];
+const tickIntervalsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5];
 
-function roundInterval(leastMs: number): number {
-  return intervalsMs.find((ms) => ms >= leastMs) ?? Math.ceil(leastMs / 18e5) * 18e5;
+function roundInterval(minMs: number): number {
+  return tickIntervalsMs.find((ms) => ms >= minMs) ?? Math.ceil(minMs / 18e5) * 18e5;
 }

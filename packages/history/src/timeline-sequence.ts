@@ -11,7 +11,7 @@ import {
 } from './incident-words.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { componentKindOf, isFailure, recoveryRow, type TimelineRow } from './timeline.js';
-import { type LaneRow, lanesOf, type Stroke } from './timeline-lanes.js';
+import { type LaneRow, layOutLanes, type Stroke } from './timeline-lanes.js';
 
 /** The distance of a step's dot from the top of its row. */
 const dotY = 17;
@@ -39,16 +39,16 @@ export function sequenceMarkup(
   rows: readonly TimelineRow[],
   links: TimelineLinks,
 ): Markup {
-  const { laneWidth, lanes, rows: laneRows } = lanesOf(rows.map(({ step }) => step));
+  const { laneWidth, lanes, rows: laneRows } = layOutLanes(rows.map(({ step }) => step));
   const recovered = recoveryRow(rows, incident);
   const items = rows.flatMap((row, index) => {
-    const lane = laneRows[index];
-    if (lane === undefined) return [];
-    const strokesBelow = lane.leaving === undefined ? lane.passing : [...lane.passing, lane.leaving];
+    const laneRow = laneRows[index];
+    if (laneRow === undefined) return [];
+    const strokesBelow = laneRow.leavingStroke === undefined ? laneRow.passing : [...laneRow.passing, laneRow.leavingStroke];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
     const recovery = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
-      stepItem(incident, row, lane, links),
+      stepItem(incident, row, laneRow, links),
       row === recovered ? renderDivider('story-recovery', recovery, strokesBelow) : undefined,
       pauseMs >= pauseDividerMinMs ? renderDivider('story-pause', `${spanText(pauseMs)} later`, strokesBelow) : undefined,
     ];
@@ -64,13 +64,13 @@ export function sequenceMarkup(
       { class: 'story-lanes' },
       element('h2', {}, 'Steps'),
       element('div', {}, ...laneLabels),
-      legend(),
+      renderLegend(),
     ),
     element('ol', {}, ...items),
   );
 }
 
-function legend(): Markup {
+function renderLegend(): Markup {
   const renderEntry = (stroke: Omit<Stroke, 'x'>, text: string) => {
     const line = element('path', { class: strokeClass(stroke), d: 'M0 5H22' });
     return element('span', {}, element('svg', { width: 22, height: 10 }, line), text);
@@ -84,7 +84,7 @@ function legend(): Markup {
   );
 }
 
-function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links: TimelineLinks): Markup {
+function stepItem({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, links: TimelineLinks): Markup {
   const { step, wait, folded } = row;
   const causeLinks = step.causes.map((cause, index) =>
     element(
@@ -110,7 +110,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
       'data-family': componentKindOf(step.instance),
     },
     element('span', { class: 'story-time' }, offsetText(step.timeMs - startMs)),
-    svgCell(...stepShapes(step, lane)),
+    svgCell(...stepShapes(step, laneRow)),
     element('a', { class: 'story-number', href: links.step(step.number) }, String(step.number)),
     element(
       'div',
@@ -130,8 +130,8 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
 }
 
 function sentence({ instance, text, inferred }: IncidentStep): (Markup | undefined)[] {
-  const mark = element('em', { title: 'Concluded from other observations' }, 'inferred');
-  return [element('b', { class: 'story-who' }, instance), ` ${text} `, inferred ? mark : undefined];
+  const inferredBadge = element('em', { title: 'Concluded from other observations' }, 'inferred');
+  return [element('b', { class: 'story-who' }, instance), ` ${text} `, inferred ? inferredBadge : undefined];
 }
 
 function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
@@ -160,15 +160,15 @@ function svgCell(...shapes: readonly Markup[]): Markup {
   return element('div', { class: 'story-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
 }
 
-function stepShapes(step: IncidentStep, { x, arrivingStrokes, passing, leaving }: LaneRow): Markup[] {
+function stepShapes(step: IncidentStep, { x, arrivingStrokes, passing, leavingStroke }: LaneRow): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
   const dotAttributes = { class: classNames('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
   const renderLayer = (isMain: boolean) => {
-    const ofLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
+    const strokesInLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
     return [
-      ...ofLayer(passing).map((stroke) => vertical(stroke, 0)),
-      ...ofLayer(leaving === undefined ? [] : [leaving]).flatMap((stroke) => arrowStart(stroke, x)),
-      ...ofLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
+      ...strokesInLayer(passing).map((stroke) => vertical(stroke, 0)),
+      ...strokesInLayer(leavingStroke === undefined ? [] : [leavingStroke]).flatMap((stroke) => arrowStart(stroke, x)),
+      ...strokesInLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
     ];
   };
   // The main chain is drawn over the other lines.

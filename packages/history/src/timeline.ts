@@ -92,14 +92,14 @@ export function causesOf(step: IncidentStep, stepByNumber: ReadonlyMap<number, I
 /** Groups the steps of one kind that concern many pods or connections at about the same time. */
 function groupRepeatedSteps(steps: readonly IncidentStep[]): IncidentStep[][] {
   const groups: IncidentStep[][] = [];
-  const latest = new Map<string, IncidentStep[]>();
+  const latestGroupByKind = new Map<string, IncidentStep[]>();
   for (const step of steps) {
     if (podOf(step.subject) === undefined && !step.kind.startsWith('connection.')) continue;
-    let group = latest.get(step.kind);
+    let group = latestGroupByKind.get(step.kind);
     if (group === undefined || step.timeMs - (group.at(-1)?.timeMs ?? 0) > groupGapMs) {
       group = [];
       groups.push(group);
-      latest.set(step.kind, group);
+      latestGroupByKind.set(step.kind, group);
     }
     group.push(step);
   }
@@ -121,13 +121,13 @@ const timerSlack = { factor: 1.25, ms: 1_000 };
  * duration is a `switch`.
  */
 export function classifyWait({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fits' | 'longer' {
-  const [, repeatCount = 1, least, most = least] =
+  const [, repeatCount = 1, minSeconds, maxSeconds = minSeconds] =
     /^(?:(\d+) times )?([\d.]+) s(?: to ([\d.]+) s)?/.exec(value) ?? [];
-  if (least === undefined) return 'switch';
+  if (minSeconds === undefined) return 'switch';
   const msOf = (seconds: string | undefined) => Number(repeatCount) * Number(seconds) * 1_000;
-  if (toMs - fromMs < 0.95 * msOf(least)) return 'shorter';
-  const isOver = toMs - fromMs > timerSlack.factor * msOf(most) + timerSlack.ms;
-  return isOver && !value.includes('doubled') ? 'longer' : 'fits';
+  if (toMs - fromMs < 0.95 * msOf(minSeconds)) return 'shorter';
+  const exceedsSetting = toMs - fromMs > timerSlack.factor * msOf(maxSeconds) + timerSlack.ms;
+  return exceedsSetting && !value.includes('doubled') ? 'longer' : 'fits';
 }
 
 /** Whether a timer explains the whole wait. */

@@ -159,11 +159,11 @@ export function sampleOf(
     timeMs,
     node = '',
   }: { readonly scope: UsageScope; readonly timeMs: number; readonly node?: string },
-  measured: readonly Measurement[],
+  measurements: readonly Measurement[],
 ): UsageSample {
-  const present = metricNames.filter((name) => measured.some(({ values }) => values[name] !== undefined));
+  const present = metricNames.filter((name) => measurements.some(({ values }) => values[name] !== undefined));
   const toCell = (value: number | undefined) => (value === undefined ? null : rounded(value));
-  const rows = measured.map(
+  const rows = measurements.map(
     ({ name, namespace = '', workload = '', values }): SampleRow => [
       name,
       namespace,

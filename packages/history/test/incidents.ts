@@ -12,7 +12,7 @@ type StepInput = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
   };
 
 /** Builds an incident from the given steps, which are sorted by time and numbered. */
-export function incidentOf(inputs: readonly StepInput[], fields: Partial<Incident> = {}): Incident {
+export function buildIncident(inputs: readonly StepInput[], fields: Partial<Incident> = {}): Incident {
   const sorted = inputs.toSorted((a, b) => a.atMs - b.atMs);
   const steps = sorted.map(({ atMs, causedBy = [], ...step }, index) => ({
     number: index + 1,
@@ -31,7 +31,7 @@ export function incidentOf(inputs: readonly StepInput[], fields: Partial<Inciden
  * Builds an incident in which node-1 goes down and its pods are replaced. The cluster recovers after 10.4 s,
  * and the node returns after an hour.
  */
-export function lostNode(podCount: number): Incident {
+export function nodeFailureIncident(podCount: number): Incident {
   const steps: StepInput[] = [];
   const addStep = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
   const nodeFields = { instance: 'node-1', subject: 'component/node-1' };
@@ -44,7 +44,7 @@ export function lostNode(podCount: number): Incident {
     inferred: true,
   });
   const instance = 'controller-manager-0';
-  const notReady = addStep({
+  const notReadyStep = addStep({
     atMs: 5_000,
     instance,
     kind: 'node.notReady',
@@ -58,14 +58,14 @@ export function lostNode(podCount: number): Incident {
   for (let podIndex = 0; podIndex < podCount; podIndex += 1) {
     const addPodStep = (
       cause: StepInput,
-      ms: number,
+      delayMs: number,
       actor: string,
       kind: StepInput['kind'],
       verb: string,
       name: string,
     ) =>
       addStep({
-        atMs: cause.atMs + ms,
+        atMs: cause.atMs + delayMs,
         instance: actor,
         kind,
         subject: `pod/shop/${name}`,
@@ -74,11 +74,11 @@ export function lostNode(podCount: number): Incident {
         isMain: podIndex === podCount - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
-    const evictionStep = addPodStep(notReady, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
+    const evictionStep = addPodStep(notReadyStep, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
     const creationStep = addPodStep(evictionStep, 100, instance, 'pod.created', 'creates', `new-${podIndex}`);
     const bindingStep = addPodStep(creationStep, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
     addPodStep(bindingStep, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
   addStep({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [nodeExit] });
-  return incidentOf(steps, { recoveredMs: startMs + 10_400 });
+  return buildIncident(steps, { recoveredMs: startMs + 10_400 });
 }

@@ -1,24 +1,24 @@
-// Tests the timeline of incident reports. In the `lostNode` fixture, a node fails, each of its pods is
+// Tests the timeline of incident reports. In the `nodeFailureIncident` fixture, a node fails, each of its pods is
 // replaced in four steps, the cluster recovers after 10.4 s, and the node returns after an hour.
 
 import t from 'tap';
 import { renderIncidentHtml } from '../src/incident-file.js';
 import { offsetText, spanText, waitText } from '../src/incident-words.js';
 import { isTimerWait, timelineRows, waitedMs } from '../src/timeline.js';
-import { lanesOf } from '../src/timeline-lanes.js';
+import { layOutLanes } from '../src/timeline-lanes.js';
 import { timeScale } from '../src/timeline-scale.js';
-import { incidentOf, lostNode, startMs } from './incidents.js';
+import { buildIncident, nodeFailureIncident, startMs } from './incidents.js';
 
 t.test('offsets and durations are formatted from milliseconds up to hours', async (t) => {
-  const offsets = ['+0.012 s', '+59.999 s', '+1:00.000', '+1:02:03.120', '-0.003 s'];
-  t.strictSame([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), offsets);
+  const expectedOffsets = ['+0.012 s', '+59.999 s', '+1:00.000', '+1:02:03.120', '-0.003 s'];
+  t.strictSame([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), expectedOffsets);
   const spans = ['12 ms', '1.0 s', '1 min 0 s', '2 min 0 s', '2 h 5 min'];
   t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), spans);
 });
 
 t.test('a small incident shows every step, and steps that repeat for many pods are collapsed', async (t) => {
-  t.equal(timelineRows(lostNode(3), { all: false }).length, lostNode(3).steps.length);
-  const incident = lostNode(100);
+  t.equal(timelineRows(nodeFailureIncident(3), { all: false }).length, nodeFailureIncident(3).steps.length);
+  const incident = nodeFailureIncident(100);
   const rows = timelineRows(incident, { all: false });
   t.strictSame(
     rows.map(({ folded }) => folded.length),
@@ -41,14 +41,14 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
 });
 
 t.test('the total timer wait includes only the main causal chain, up to the recovery', async (t) => {
-  const rows = timelineRows(lostNode(3), { all: true });
+  const rows = timelineRows(nodeFailureIncident(3), { all: true });
   t.equal(waitedMs(rows, startMs + 10_400), 10_000);
   t.equal(waitedMs(rows, startMs + 7_000), 7_000);
   t.equal(waitedMs(rows, startMs + 7_000, startMs + 4_000), 3_000, 'a timer may begin before the incident');
 });
 
 t.test('the time axis is true to scale until the recovery, and compresses the following hour', async (t) => {
-  const incident = lostNode(3);
+  const incident = nodeFailureIncident(3);
   const { positionOf, ticks, cuts } = timeScale(incident, []);
   t.equal(positionOf(startMs + 5_000).toFixed(4), (positionOf(startMs + 10_000) / 2).toFixed(4));
   t.ok(positionOf(startMs + 10_400) > 0.85);
@@ -57,20 +57,20 @@ t.test('the time axis is true to scale until the recovery, and compresses the fo
     ticks.map(({ text }) => text),
     ['0', '2 s', '4 s', '6 s', '8 s', '10 s', '1 h'],
   );
-  const moment = timeScale({ ...incident, recoveredMs: startMs, steps: incident.steps.slice(0, 1) }, []);
-  t.equal(moment.positionOf(startMs), 0, 'a report without a duration');
+  const zeroLengthScale = timeScale({ ...incident, recoveredMs: startMs, steps: incident.steps.slice(0, 1) }, []);
+  t.equal(zeroLengthScale.positionOf(startMs), 0, 'a report without a duration');
 });
 
 t.test('an arrow runs from its cause to its effect, and bypasses the steps in between', async (t) => {
-  const { steps } = lostNode(2);
-  const { lanes, rows } = lanesOf(steps);
+  const { steps } = nodeFailureIncident(2);
+  const { lanes, rows } = layOutLanes(steps);
   t.strictSame(
     lanes.map(({ instance }) => instance),
     ['node-1', 'node-2', 'controller-manager-0', 'scheduler-1'],
   );
   for (const [index, { causes }] of steps.entries())
     for (const cause of causes) {
-      const x = rows[cause.step - 1]?.leaving?.x;
+      const x = rows[cause.step - 1]?.leavingStroke?.x;
       t.match(rows[index]?.arrivingStrokes, [{ x, inferred: cause.inferred }]);
       t.ok(
         rows.slice(cause.step, index).every((row) => row.x !== x && row.passing.some((line) => line.x === x)),
@@ -80,7 +80,7 @@ t.test('an arrow runs from its cause to its effect, and bypasses the steps in be
 
 t.test('the HTML file contains the whole report and loads no external resources', async (t) => {
   const gaps = [{ source: 'node-2', lane: 'steps', count: 3, timeMs: startMs + 20 }];
-  const html = renderIncidentHtml({ ...lostNode(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
+  const html = renderIncidentHtml({ ...nodeFailureIncident(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
   const text = html.replace(/<style>.*<\/style>/s, '').replace(/<[^>]*>/g, '');
   for (const expectedText of [
     'controller-manager-0 marks node-1 NotReady  because of 1 (inferred)',
@@ -103,7 +103,7 @@ t.test('user-provided text is escaped in the HTML file', async (t) => {
   const text = `"></title><script>alert('x')</script>&`;
   const wait = { setting: text, value: text, kubernetes: text };
   const step = { atMs: 0, kind: 'container.crashed', instance: text, subject: text, text, wait } as const;
-  const html = renderIncidentHtml(incidentOf([step], { title: text, open: [text] }), { all: true });
+  const html = renderIncidentHtml(buildIncident([step], { title: text, open: [text] }), { all: true });
   t.notMatch(html, /<script|"><\/title>/);
   t.match(html, '&#60;script&#62;alert(&#39;x&#39;)');
 });
@@ -111,7 +111,7 @@ t.test('user-provided text is escaped in the HTML file', async (t) => {
 t.test('the saved file masks credentials in steps that were recorded unredacted', async (t) => {
   const text = 'cannot run "server --password hunter2"';
   const step = { atMs: 0, kind: 'container.crashed', instance: 'node-1', subject: 'pod/a/b', text } as const;
-  const html = renderIncidentHtml(incidentOf([step], { title: text, open: [text] }), { all: true });
+  const html = renderIncidentHtml(buildIncident([step], { title: text, open: [text] }), { all: true });
   t.notMatch(html, 'hunter2');
   t.match(html, 'server --password (not kept)');
 });

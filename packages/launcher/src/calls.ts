@@ -28,9 +28,9 @@ export function createIfMissing(plan: Plan, path: string, type: 'folder' | 'file
 
 /** Branches on whether the path is a directory when the plan runs. */
 export function whenFolder(plan: Plan, path: Value, ifFolder: () => void, otherwise: () => void): void {
-  const opened = plan.tryCall('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
-  plan.tryCall('close', opened);
-  plan.when(opened, 'succeeded', ifFolder, otherwise);
+  const openResult = plan.tryCall('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
+  plan.tryCall('close', openResult);
+  plan.when(openResult, 'succeeded', ifFolder, otherwise);
 }
 
 /** Gives a descriptor a number that is known while the plan is built, so that a path can contain it. */
@@ -146,12 +146,12 @@ export function sealExecutable(plan: Plan, args: readonly string[]): void {
   const [addSeals, getSeals, allSeals, closeOnExecAndSealable] = [1033, 1034, 0xf, 3];
   const executable = open(plan, '/proc/self/exe', O.RDONLY);
   const seals = plan.tryCall('fcntl', executable, getSeals);
-  plan.block((leave) => {
+  plan.block((exitBlock) => {
     plan.when(seals, 'succeeded', () =>
-      plan.whenEqual(plan.compute('and', seals, allSeals), allSeals, leave),
+      plan.whenEqual(plan.compute('and', seals, allSeals), allSeals, exitBlock),
     );
     const copyFd = plan.tryCall('memfd_create', 'kubelab-launcher', closeOnExecAndSealable);
-    plan.when(copyFd, 'failed', leave);
+    plan.when(copyFd, 'failed', exitBlock);
     plan.call('copy the launcher', 'sendfile', copyFd, executable, 0, 2 ** 20);
     plan.call('seal the launcher', 'fcntl', copyFd, addSeals, allSeals);
     plan.tryCall('execveat', copyFd, '', plan.allocateWords(...args, 0), plan.allocateWords(0), AT.EMPTY_PATH);

@@ -25,7 +25,7 @@ export const machineCode: Readonly<Record<Architecture, string>> = {
 };
 
 /** EM_* of elf(5). */
-const machines = { amd64: 62, arm64: 183 };
+const elfMachineTypes = { amd64: 62, arm64: 183 };
 const loadAddress = 0x400000n;
 const headerBytes = 64 + 56;
 
@@ -35,7 +35,7 @@ export function launcherExecutable(architecture: Architecture): Uint8Array {
   // Elf64_Ehdr of elf(5): 64 bits, little endian, version 1, an executable with one segment.
   elfBytes.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1]);
   elfBytes.writeUInt16LE(2, 16);
-  elfBytes.writeUInt16LE(machines[architecture], 18);
+  elfBytes.writeUInt16LE(elfMachineTypes[architecture], 18);
   elfBytes.writeUInt32LE(1, 20);
   elfBytes.writeBigUInt64LE(loadAddress + BigInt(headerBytes), 24);
   elfBytes.writeBigUInt64LE(64n, 32);

@@ -19,7 +19,7 @@ export interface MonitorOptions {
   readonly env: readonly string[];
   readonly terminal: boolean;
   /** Also write `ok` to descriptor 3 when the process runs. */
-  readonly notifies: boolean;
+  readonly notifiesKubelet: boolean;
 }
 
 const signalSet = (...signals: readonly number[]) =>
@@ -32,11 +32,11 @@ const signalSet = (...signals: readonly number[]) =>
  * process and its group. If the process does not start, the exit code is 128.
  */
 export function monitorPlan(options: MonitorOptions): Uint8Array {
-  const { directory, command, notifies } = options;
+  const { directory, command, notifiesKubelet } = options;
   const [setDescriptorFlags, setSignalMask, joinKeyring] = [2, 2, 1];
   const plan = new Plan(options.architecture);
-  closeFrom(plan, notifies ? 4 : 3);
-  if (notifies) plan.tryCall('fcntl', 3, setDescriptorFlags, 1);
+  closeFrom(plan, notifiesKubelet ? 4 : 3);
+  if (notifiesKubelet) plan.tryCall('fcntl', 3, setDescriptorFlags, 1);
   plan.tryCall('prctl', PR.SET_NAME, 'kubelab-monitor');
   plan.call(`chdir ${directory}`, 'chdir', directory);
   plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
@@ -46,7 +46,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
     plan.tryCall('rt_sigaction', signal, plan.allocateWords(0, 0, 0, 0), 0, 8);
   // Join a new session keyring, so that containers cannot access the user's keys. Errors are ignored, because
   // not every kernel has keyrings.
-  if (notifies) plan.tryCall('keyctl', joinKeyring, 0);
+  if (notifiesKubelet) plan.tryCall('keyctl', joinKeyring, 0);
   // Open the cgroup files first, because `prepareStage` may remount the cgroups read-only.
   const cgroupFiles = options.cgroups.map((folder) => {
     const errorContext = `cannot join the control group ${folder}`;
@@ -79,7 +79,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   recordProcess(plan, pid, monitorFiles.record);
   const drainTerminal = listener && relayTerminal(plan, listener);
   writeFile(plan, monitorFiles.state, 'ok\n', O.CREAT);
-  if (notifies) notify(plan);
+  if (notifiesKubelet) notifyKubelet(plan);
   const exitCode = waitForExit(plan, pid, awaitedSignals);
   drainTerminal?.();
   plan.exit(exitCode);
@@ -87,7 +87,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
 }
 
 /** Descriptor 3 is a socket to the kubelet. If the kubelet has exited, the write must not raise SIGPIPE. */
-function notify(plan: Plan): void {
+function notifyKubelet(plan: Plan): void {
   const noSignal = 0x4000;
   plan.tryCall('sendto', 3, 'ok\n', 3, noSignal);
   plan.tryCall('close', 3);
@@ -96,11 +96,11 @@ function notify(plan: Plan): void {
 function readPid(plan: Plan): Variable {
   const [pid, character] = [plan.variable(), plan.variable()];
   const file = open(plan, monitorFiles.pid, O.RDONLY);
-  plan.loop((leave) => {
-    plan.when(plan.call('read the pid', 'read', file, character.address, 1), 'zero', leave);
+  plan.loop((breakLoop) => {
+    plan.when(plan.call('read the pid', 'read', file, character.address, 1), 'zero', breakLoop);
     // 48 is the ASCII code of "0".
     const digit = plan.compute('add', character, -48);
-    plan.when(digit, 'failed', leave); // A negative value means a line break, which ends the number.
+    plan.when(digit, 'failed', breakLoop); // A negative value means a line break, which ends the number.
     plan.set(pid, plan.compute('add', plan.compute('multiply', pid, 10), digit));
   });
   plan.tryCall('close', file);
@@ -114,9 +114,9 @@ function readPid(plan: Plan): Variable {
 function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variable {
   const noHang = 1;
   const [status, exitCode] = [plan.variable(), plan.variable()];
-  plan.loop((leave) => {
+  plan.loop((breakLoop) => {
     const reapedPid = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
-    plan.whenEqual(reapedPid, pid, leave);
+    plan.whenEqual(reapedPid, pid, breakLoop);
     plan.when(reapedPid, 'zero', () =>
       plan.whenEqual(plan.tryCall('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
         const processGroup = plan.tryCall('getpgid', pid);

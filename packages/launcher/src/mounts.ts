@@ -56,8 +56,8 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     options: [],
   }));
   const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(createsDevices ? deviceMounts : [])];
-  const inProc = mounts.find(({ destination }) => `${destination}/`.startsWith('/proc/'));
-  if (inProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${inProc.destination}`);
+  const mountUnderProc = mounts.find(({ destination }) => `${destination}/`.startsWith('/proc/'));
+  if (mountUnderProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${mountUnderProc.destination}`);
 
   plan.call(`mount ${root.path}`, 'mount', root.path, root.path, 0, MS.BIND | MS.REC);
   const sources = [
@@ -89,7 +89,7 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   for (const path of [cwd, ...procs.map(({ destination }) => destination)]) createPath(plan, path, 'folder');
   for (const entry of procs) mount(plan, entry, entry.source);
   for (const path of linux.readonlyPaths) makeReadOnly(plan, path);
-  for (const path of linux.maskedPaths) mask(plan, path, descriptorOf('/dev/null'));
+  for (const path of linux.maskedPaths) maskPath(plan, path, descriptorOf('/dev/null'));
 
   plan.call('chdir', 'fchdir', hostRoot);
   plan.call('chroot', 'chroot', '.');
@@ -141,7 +141,7 @@ function makeReadOnly(plan: Plan, path: string): void {
   });
 }
 
-function mask(plan: Plan, path: string, devNull: string): void {
+function maskPath(plan: Plan, path: string, devNull: string): void {
   plan.block((skip) => {
     const bindResult = plan.tryCall('mount', devNull, path, 0, MS.BIND);
     plan.whenEqual(bindResult, -errno.NOENT, skip);

@@ -64,8 +64,8 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   else makeUserNamespace(plan, users, namespaceFlags);
   plan.call('make a mount namespace', 'unshare', NEW.mount);
   detachMounts(plan);
-  const owner = users === undefined ? '' : `,uid=${users.firstId},gid=${users.firstId}`;
-  const shmOptions = `mode=1777,size=${shm.sizeBytes}${owner}`;
+  const ownerOptions = users === undefined ? '' : `,uid=${users.firstId},gid=${users.firstId}`;
+  const shmOptions = `mode=1777,size=${shm.sizeBytes}${ownerOptions}`;
   plan.call(
     'mount /dev/shm',
     'mount',
@@ -113,7 +113,7 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
   plan.call('wait for the user namespace', 'wait4', childPid, 0, untilStopped);
   plan.call('chdir /proc', 'chdir', '/proc');
   plan.call('find the user namespace', 'chdir', plan.formatDecimal(childPid).text);
-  for (const map of ['uid_map', 'gid_map']) writeFile(plan, map, `0 ${users.firstId} ${users.count}`);
+  for (const mapFile of ['uid_map', 'gid_map']) writeFile(plan, mapFile, `0 ${users.firstId} ${users.count}`);
   moveDescriptor(plan, open(plan, 'ns/user', O.RDONLY), userNamespaceDescriptor);
   for (const name of ['net', 'uts', 'ipc']) {
     const namespace = open(plan, `ns/${name}`, O.RDONLY);
@@ -129,18 +129,18 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
  * it drops all privileges and all access to host files.
  */
 function startProcessOne(plan: Plan, emptyFolder: string): void {
-  const [ignore, nobody] = [1, 65_535];
+  const [ignoreSignal, nobodyId] = [1, 65_535];
   plan.call('make a pid namespace', 'unshare', NEW.pid);
   const readyPipe = pipe(plan);
   fork(plan, () => {
-    plan.tryCall('rt_sigaction', SIG.CHLD, plan.allocateWords(ignore, 0, 0, 0), 0, 8);
+    plan.tryCall('rt_sigaction', SIG.CHLD, plan.allocateWords(ignoreSignal, 0, 0, 0), 0, 8);
     plan.call('make a mount namespace', 'unshare', NEW.mount);
     hideFolder(plan, emptyFolder);
     plan.call(`chdir ${emptyFolder}`, 'chdir', emptyFolder);
     pivotRoot(plan);
     // Both calls fail if the kubelet's user namespace maps only one id.
-    plan.tryCall('setresgid', nobody, nobody, nobody);
-    plan.tryCall('setresuid', nobody, nobody, nobody);
+    plan.tryCall('setresgid', nobodyId, nobodyId, nobodyId);
+    plan.tryCall('setresuid', nobodyId, nobodyId, nobodyId);
     setCapabilities(plan, { effective: [], permitted: [] });
     plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
     killOnParentExit(plan);

@@ -135,13 +135,13 @@ export class Plan {
   }
 
   when(value: Variable, condition: Condition, then: () => void, otherwise?: () => void): void {
-    const [yes, no, endLabel] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
-    const next = signs[condition].map((holds) => (holds ? yes : no));
+    const [yes, elseLabel, endLabel] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
+    const next = signs[condition].map((holds) => (holds ? yes : elseLabel));
     this.#appendStep(operations.add, [value, 0], value, next);
     yes.stepIndex = this.#steps.length;
     then();
     if (otherwise !== undefined) this.#goTo(endLabel);
-    no.stepIndex = this.#steps.length;
+    elseLabel.stepIndex = this.#steps.length;
     otherwise?.();
     endLabel.stepIndex = this.#steps.length;
   }

@@ -21,7 +21,7 @@ export interface RuntimeOptions {
   readonly planFile: string;
 }
 
-const namesInProc = { network: 'net', mount: 'mnt' };
+const procNamespaceNames = { network: 'net', mount: 'mnt' };
 
 /** Returns the plan that starts the container of the bundle in the working directory. */
 export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
@@ -57,7 +57,7 @@ export function execPlan(
   options: RuntimeOptions & { readonly pid: number },
 ): Uint8Array {
   const namespaces = spec.linux.namespaces.map(({ type }) => {
-    const name = type === 'network' || type === 'mount' ? namesInProc[type] : type;
+    const name = type === 'network' || type === 'mount' ? procNamespaceNames[type] : type;
     return { type, path: `/proc/${options.pid}/ns/${name}` };
   });
   return startProcess(spec, process, namespaces, options, undefined);
@@ -79,13 +79,13 @@ function startProcess(
   sealExecutable(plan, ['kubelab-launcher', planFile]);
   plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
   const pidFile = open(plan, monitorFiles.pid, O.WRONLY | O.CREAT | O.TRUNC);
-  const monitor = terminal ? connectToMonitor(plan) : undefined;
+  const consoleSocket = terminal ? connectToMonitor(plan) : undefined;
   // Opens all namespaces before joining any, because joining a mount namespace changes /proc.
-  const opened = namespaces.map(({ type, path }) => ({
+  const namespaceFiles = namespaces.map(({ type, path }) => ({
     type,
     file: path === undefined ? undefined : open(plan, path, O.RDONLY),
   }));
-  for (const { type, file } of opened) {
+  for (const { type, file } of namespaceFiles) {
     if (file !== undefined && type !== 'user')
       plan.call(`enter the ${type} namespace`, 'setns', file, NEW[type]);
     if (file === undefined && type === 'pid') plan.call('make a pid namespace', 'unshare', NEW.pid);
@@ -95,13 +95,13 @@ function startProcess(
     plan.tryCall('close', pidFile);
     plan.call('setsid', 'setsid');
     makeContainer?.(plan);
-    const owner = toHostId(linux.uidMappings, user.uid);
-    if (monitor === undefined) chownPipes(plan, owner);
-    else openTerminal(plan, monitor, owner);
+    const ownerUid = toHostId(linux.uidMappings, user.uid);
+    if (consoleSocket === undefined) chownPipes(plan, ownerUid);
+    else openTerminal(plan, consoleSocket, ownerUid);
     // The mount may fail: if /dev is a volume, /dev/console need not exist.
-    if (monitor !== undefined && makeContainer !== undefined)
+    if (consoleSocket !== undefined && makeContainer !== undefined)
       plan.tryCall('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
-    const userNamespace = opened.find(({ type }) => type === 'user');
+    const userNamespace = namespaceFiles.find(({ type }) => type === 'user');
     if (userNamespace !== undefined) enterUserNamespace(plan, userNamespace.file, linux);
     execContainerProcess(plan, process, { seccomp: linux.seccomp, readyFd: readyPipe.writer });
   });
@@ -123,11 +123,11 @@ function toHostId(mappings: readonly IdMapping[] | undefined, id: number): numbe
 }
 
 /** Lets the process open its standard streams again by their names, such as /dev/stderr. */
-function chownPipes(plan: Plan, owner: number): void {
+function chownPipes(plan: Plan, ownerUid: number): void {
   const getPipeSize = 1032;
   for (const stream of [0, 1, 2])
     plan.when(plan.tryCall('fcntl', stream, getPipeSize), 'succeeded', () =>
-      plan.call('chown a pipe', 'fchown', stream, owner, -1),
+      plan.call('chown a pipe', 'fchown', stream, ownerUid, -1),
     );
 }
 
@@ -140,13 +140,13 @@ function enterUserNamespace(plan: Plan, file: Variable | undefined, linux: Spec[
     plan.call('enter the user namespace', 'setns', file, NEW.user);
     return;
   }
-  const maps = { uid_map: linux.uidMappings ?? [], gid_map: linux.gidMappings ?? [] };
+  const mappingsByFile = { uid_map: linux.uidMappings ?? [], gid_map: linux.gidMappings ?? [] };
   // From inside the namespace, a process can map only its own id (user_namespaces(7)).
-  if (Object.values(maps).some((mappings) => mappings.length !== 1 || mappings[0]?.size !== 1))
+  if (Object.values(mappingsByFile).some((mappings) => mappings.length !== 1 || mappings[0]?.size !== 1))
     throw new UnsupportedFeatureError('a new user namespace with several ids');
   plan.call('make a user namespace', 'unshare', NEW.user);
   writeFile(plan, '/proc/self/setgroups', 'deny');
-  for (const [name, mappings] of Object.entries(maps))
+  for (const [name, mappings] of Object.entries(mappingsByFile))
     for (const { containerID, hostID } of mappings)
       writeFile(plan, `/proc/self/${name}`, `${containerID} ${hostID} 1`);
 }

@@ -47,10 +47,10 @@ const returnWith = (result: number): Instruction[] => [[opcodes.return, 0, 0, re
  * instructions.
  */
 function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
-  const [low, highOffset] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
+  const [lowOffset, highOffset] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
   const splitHalves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
-  const [valueHigh, low1] = splitHalves(value);
-  const [valueTwoHigh, low2] = splitHalves(valueTwo);
+  const [valueHigh, valueLow] = splitHalves(value);
+  const [valueTwoHigh, valueTwoLow] = splitHalves(valueTwo);
   switch (op) {
     case 'SCMP_CMP_EQ':
       return [
@@ -59,8 +59,8 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
           [opcodes.equal, 0, skipped + 2, valueHigh],
         ] as const),
         ...([
-          [opcodes.load, 0, 0, low],
-          [opcodes.equal, 0, skipped, low1],
+          [opcodes.load, 0, 0, lowOffset],
+          [opcodes.equal, 0, skipped, valueLow],
         ] as const),
       ];
     case 'SCMP_CMP_NE':
@@ -70,8 +70,8 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
           [opcodes.equal, 0, 2, valueHigh],
         ] as const),
         ...([
-          [opcodes.load, 0, 0, low],
-          [opcodes.equal, skipped, 0, low1],
+          [opcodes.load, 0, 0, lowOffset],
+          [opcodes.equal, skipped, 0, valueLow],
         ] as const),
       ];
     case 'SCMP_CMP_MASKED_EQ':
@@ -82,9 +82,9 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
           [opcodes.equal, 0, skipped + 3, valueTwoHigh],
         ] as const),
         ...([
-          [opcodes.load, 0, 0, low],
-          [opcodes.and, 0, 0, low1],
-          [opcodes.equal, 0, skipped, low2],
+          [opcodes.load, 0, 0, lowOffset],
+          [opcodes.and, 0, 0, valueLow],
+          [opcodes.equal, 0, skipped, valueTwoLow],
         ] as const),
       ];
     case 'SCMP_CMP_GE':
@@ -96,8 +96,8 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
           [opcodes.equal, 0, skipped + 2, valueHigh],
         ] as const),
         ...([
-          [opcodes.load, 0, 0, low],
-          [op.endsWith('E') ? opcodes.atLeast : opcodes.greater, 0, skipped, low1],
+          [opcodes.load, 0, 0, lowOffset],
+          [op.endsWith('E') ? opcodes.atLeast : opcodes.greater, 0, skipped, valueLow],
         ] as const),
       ];
     case 'SCMP_CMP_LT':
@@ -109,8 +109,8 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
           [opcodes.equal, 0, 2, valueHigh],
         ] as const),
         ...([
-          [opcodes.load, 0, 0, low],
-          [op.endsWith('E') ? opcodes.greater : opcodes.atLeast, skipped, 0, low1],
+          [opcodes.load, 0, 0, lowOffset],
+          [op.endsWith('E') ? opcodes.greater : opcodes.atLeast, skipped, 0, valueLow],
         ] as const),
       ];
     default:
@@ -183,8 +183,8 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
   for (let number = 0; number <= lastNumber; number += 1)
     addRange(number, compileSyscall(rules.get(number) ?? [], defaultResult));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
-  const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  addRange(lastNumber + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
+  const deniesByDefault = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
+  addRange(lastNumber + 1, returnWith(deniesByDefault ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
   addRange(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   return [[opcodes.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }

@@ -43,12 +43,12 @@ export function connectToMonitor(plan: Plan): Variable {
  * Opens a pseudo-terminal in the container, sends its master over `socket`, and uses the slave as stdin,
  * stdout and stderr. The process must be a session leader.
  */
-export function openTerminal(plan: Plan, socket: Variable, owner: number): void {
+export function openTerminal(plan: Plan, socket: Variable, ownerUid: number): void {
   const flags = O.RDWR | O.NOCTTY | O.CLOEXEC;
   const master = open(plan, '/dev/ptmx', flags);
   plan.call('unlock the terminal', 'ioctl', master, TIOC.SPTLCK, plan.allocateWords(0));
   const terminal = plan.call('open the terminal', 'ioctl', master, TIOC.GPTPEER, flags);
-  plan.call('chown the terminal', 'fchown', terminal, owner, -1);
+  plan.call('chown the terminal', 'fchown', terminal, ownerUid, -1);
   const message = descriptorMessage(plan);
   plan.set(message.descriptor, master);
   plan.call('send the terminal', 'sendmsg', socket, message.header);
@@ -78,28 +78,28 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const sizes = open(plan, monitorFiles.resize, O.RDWR);
 
   const buffer = plan.allocate(new Uint8Array(copyBufferBytes));
-  const copy = (from: Value, to: Value, leave: () => void) => {
+  const copy = (from: Value, to: Value, breakLoop: () => void) => {
     const bytes = plan.tryCall('read', from, buffer, copyBufferBytes);
     plan.when(
       bytes,
       'positive',
-      () => plan.when(plan.tryCall('write', to, buffer, bytes), 'failed', leave),
-      leave,
+      () => plan.when(plan.tryCall('write', to, buffer, bytes), 'failed', breakLoop),
+      breakLoop,
     );
   };
-  const monitor = plan.tryCall('getpid');
-  const inChild = (steps: () => void) =>
+  const monitorPid = plan.tryCall('getpid');
+  const forkHelper = (steps: () => void) =>
     fork(plan, () => {
       killOnParentExit(plan);
       // The monitor of a short command may have exited before the parent-death signal was set.
-      plan.whenEqual(plan.tryCall('getppid'), monitor, steps);
+      plan.whenEqual(plan.tryCall('getppid'), monitorPid, steps);
       plan.exit(0);
     });
-  inChild(() => {
-    plan.loop((leave) => copy(0, master, leave));
+  forkHelper(() => {
+    plan.loop((breakLoop) => copy(0, master, breakLoop));
     plan.print(master, '\x04'); // Ctrl-D signals the end of input.
   });
-  inChild(() =>
+  forkHelper(() =>
     plan.loop(() => {
       plan.call('read a size', 'read', sizes, buffer, 8);
       plan.tryCall('ioctl', master, TIOC.SWINSZ, buffer);
@@ -107,20 +107,20 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   );
   // The monitor closes this pipe when the process has exited.
   const exitPipe = pipe(plan);
-  const output = inChild(() => {
+  const outputPid = forkHelper(() => {
     plan.tryCall('close', exitPipe.writer);
     // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the results from bit 48 on.
     const polled = plan.allocateWords(0, 0);
     plan.set({ address: polled }, plan.compute('add', master, readable));
     plan.set({ address: polled + 8 }, plan.compute('add', exitPipe.reader, readable));
-    plan.loop((leave) => {
+    plan.loop((breakLoop) => {
       plan.call('poll', 'ppoll', polled, 2);
-      plan.when(plan.compute('divide', { address: polled }, 2 ** 48), 'zero', leave);
-      copy(master, 1, leave);
+      plan.when(plan.compute('divide', { address: polled }, 2 ** 48), 'zero', breakLoop);
+      copy(master, 1, breakLoop);
     });
   });
   return () => {
     plan.tryCall('close', exitPipe.writer);
-    plan.tryCall('wait4', output);
+    plan.tryCall('wait4', outputPid);
   };
 }

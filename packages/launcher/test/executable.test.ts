@@ -7,7 +7,7 @@ import { type Architecture, launcherExecutable, machineCode } from '../src/execu
 import { Plan } from '../src/plan.js';
 
 const isInstalled = (program: string) => spawnSync(program, ['--version']).status === 0;
-const machines = [
+const targets = [
   { architecture: 'amd64', gnuArch: 'x86_64', nodeArch: 'x64' },
   { architecture: 'arm64', gnuArch: 'aarch64', nodeArch: 'arm64' },
 ] as const;
@@ -49,7 +49,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
   return plan.encode();
 }
 
-for (const { architecture, gnuArch, nodeArch } of machines) {
+for (const { architecture, gnuArch, nodeArch } of targets) {
   t.test(`the machine code for ${architecture} matches its assembler source`, async (t) => {
     const [assembler, objcopy] = [`${gnuArch}-linux-gnu-as`, `${gnuArch}-linux-gnu-objcopy`];
     if (!isInstalled(assembler)) return void t.pass(t.name, { skip: `needs ${assembler} (from binutils)` });

@@ -33,7 +33,7 @@ function evaluateDirection(index: PolicyIndex, connection: Connection, direction
     const rule = rules.findIndex(
       ({ peers, ports }) =>
         (ports === undefined || ports.some((port) => includesPort(port, target, connection))) &&
-        (peers === undefined || peers.some((peer) => index.isPeer(peer, namespace, counterpart))),
+        (peers === undefined || peers.some((peer) => index.matchesPeer(peer, namespace, counterpart))),
     );
     if (rule >= 0) return { allowed: true, reason: 'rule', policy: key, rule };
   }

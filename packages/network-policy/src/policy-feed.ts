@@ -62,8 +62,8 @@ export class PolicyFeed {
     this.#slices = slices;
     const invalidate = () => this.#invalidate();
     this.#policies.addHandlers({ changed: () => this.#watchPods() });
-    for (const informer of [this.#policies, this.#pods, this.#namespaces, slices])
-      informer.addHandlers({ changed: invalidate, deleted: invalidate });
+    for (const cache of [this.#policies, this.#pods, this.#namespaces, slices])
+      cache.addHandlers({ changed: invalidate, deleted: invalidate });
     this.#nodes?.addHandlers({
       changed: (node, oldObject) => {
         if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses)) invalidate();
@@ -77,18 +77,18 @@ export class PolicyFeed {
   }
 
   stop(): void {
-    for (const informer of [this.#policies, ...this.#onDemand]) informer.stop();
+    for (const cache of [this.#policies, ...this.#lazyCaches]) cache.stop();
   }
 
   /** Resolves when the policies, and the objects that they need, have been listed. */
   async whenSynced(): Promise<void> {
     await this.#policies.whenSynced();
-    if (this.#hasPolicies) await Promise.all(this.#onDemand.map((informer) => informer.whenSynced()));
+    if (this.#hasPolicies) await Promise.all(this.#lazyCaches.map((cache) => cache.whenSynced()));
   }
 
   /** False until the policies, and the objects that they need, have been listed. */
   get synced(): boolean {
-    return this.#policies.synced && (!this.#hasPolicies || this.#onDemand.every(({ synced }) => synced));
+    return this.#policies.synced && (!this.#hasPolicies || this.#lazyCaches.every(({ synced }) => synced));
   }
 
   /**
@@ -116,7 +116,7 @@ export class PolicyFeed {
     return this.#index;
   }
 
-  get #onDemand() {
+  get #lazyCaches() {
     const nodes = this.#nodes === undefined ? [] : [this.#nodes];
     return [this.#pods, this.#namespaces, ...nodes];
   }
@@ -133,9 +133,9 @@ export class PolicyFeed {
   #watchPods(): void {
     if (this.#watchesPods) return;
     this.#watchesPods = true;
-    for (const informer of this.#onDemand) {
-      informer.start();
-      void informer.whenSynced().then(() => this.#invalidate());
+    for (const cache of this.#lazyCaches) {
+      cache.start();
+      void cache.whenSynced().then(() => this.#invalidate());
     }
   }
 }

@@ -138,7 +138,7 @@ export class PolicyIndex {
   }
 
   /** Whether a peer of a policy in `namespace` matches the given party. */
-  isPeer(peer: Peer, namespace: string, party: Party): boolean {
+  matchesPeer(peer: Peer, namespace: string, party: Party): boolean {
     if (peer.kind === 'block') return this.#addressesOf(party).some((address) => isInBlock(peer, address));
     return 'pod' in party && hasOwnNetwork(party.pod) && isSelected(peer, namespace, this.factsOf(party.pod));
   }

@@ -18,7 +18,7 @@ const serviceNameLabel = 'kubernetes.io/service-name';
 export const dnsPort = 53;
 
 const dnsComponent: ServerComponent = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: () => dnsPort };
-const ingress: ServerComponent = {
+const ingressComponent: ServerComponent = {
   name: 'kubelab-ingress',
   labels: { 'app.kubernetes.io/name': 'kubelab-ingress' },
   port: (portName) => (portName.startsWith('https') ? 443 : 80),
@@ -38,15 +38,15 @@ export interface ServerPod {
 }
 
 export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(dnsComponent, slices);
-export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(ingress, slices);
+export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(ingressComponent, slices);
 
 /**
  * Returns a synthetic pod that represents the ingress controller as the source of connections to backend
  * pods.
  */
 export function ingressControllerAt(address: string): Pod {
-  const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', policyPort: ingress.port(name) }));
-  return podOf(ingress, address, ports);
+  const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', policyPort: ingressComponent.port(name) }));
+  return podOf(ingressComponent, address, ports);
 }
 
 function serversOf(component: ServerComponent, slices: readonly EndpointSlice[]): ServerPod[] {
@@ -54,7 +54,7 @@ function serversOf(component: ServerComponent, slices: readonly EndpointSlice[])
     const isComponentSlice =
       metadata.namespace === namespace && metadata.labels?.[serviceNameLabel] === component.name;
     const servers = isComponentSlice ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod') : [];
-    const listening = ports.flatMap(({ name = '', port, protocol }) =>
+    const serverPorts = ports.flatMap(({ name = '', port, protocol }) =>
       port === undefined
         ? []
         : [
@@ -67,7 +67,7 @@ function serversOf(component: ServerComponent, slices: readonly EndpointSlice[])
           ],
     );
     return servers.flatMap(({ addresses }) =>
-      addresses.map((address) => ({ pod: podOf(component, address, listening), ports: listening })),
+      addresses.map((address) => ({ pod: podOf(component, address, serverPorts), ports: serverPorts })),
     );
   });
 }

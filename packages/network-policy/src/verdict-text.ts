@@ -1,6 +1,6 @@
 import type { Verdict } from './contract.js';
 
-const namesMax = 3;
+const policyNamesMax = 3;
 
 /**
  * Explains in one sentence why NetworkPolicies allow or deny a connection. Pass undefined for a connection
@@ -15,8 +15,8 @@ export function verdictText(verdict: Verdict | undefined): string {
       return `${direction} rule ${decision.rule + 1} of NetworkPolicy ${decision.policy} allows it`;
     if (decision?.reason !== 'noRule') return [];
     const { policies } = decision;
-    const overflowNote = policies.length > namesMax ? [`${policies.length - namesMax} more`] : [];
-    return `no ${direction} rule of NetworkPolicy ${[...policies.slice(0, namesMax), ...overflowNote].join(' or ')} allows it`;
+    const overflowNote = policies.length > policyNamesMax ? [`${policies.length - policyNamesMax} more`] : [];
+    return `no ${direction} rule of NetworkPolicy ${[...policies.slice(0, policyNamesMax), ...overflowNote].join(' or ')} allows it`;
   });
   return reasons.length === 0 ? 'no NetworkPolicy applies' : reasons.join(', and ');
 }

@@ -1,7 +1,7 @@
 import type { EndpointSlice, NetworkPolicy, Pod } from '@kubelab/api';
 import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
-import { labelled, namespaces, pods, policy, query, selectNamespace, selectPod } from './world.js';
+import { labelSelector, namespaces, pods, policy, query, selectNamespace, selectPod } from './world.js';
 
 /**
  * Connections with their expected verdicts. "x/b -> y/a:80" is a TCP connection from pod b in namespace x to
@@ -230,9 +230,9 @@ const cases: readonly Case[] = [
 t.test('connections that policies allow and refuse', async (t) => {
   for (const { title, policies, permitted = [], denied = [] } of cases)
     t.test(title, async (t) => {
-      for (const order of [policies, [...policies].reverse()]) {
-        for (const connection of permitted) t.equal(query(order, connection).allowed, true, connection);
-        for (const connection of denied) t.equal(query(order, connection).allowed, false, connection);
+      for (const orderedPolicies of [policies, [...policies].reverse()]) {
+        for (const connection of permitted) t.equal(query(orderedPolicies, connection).allowed, true, connection);
+        for (const connection of denied) t.equal(query(orderedPolicies, connection).allowed, false, connection);
       }
     });
 });
@@ -245,10 +245,10 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
     }),
   ];
   const relabelled = (key: string, pod: string): readonly Pod[] =>
-    pods.map((member) =>
-      `${member.metadata.namespace}/${member.metadata.name}` === key
-        ? { ...member, metadata: { ...member.metadata, labels: { pod } } }
-        : member,
+    pods.map((candidate) =>
+      `${candidate.metadata.namespace}/${candidate.metadata.name}` === key
+        ? { ...candidate, metadata: { ...candidate.metadata, labels: { pod } } }
+        : candidate,
     );
   const isAllowed = (objects: Parameters<typeof query>[2], connection: string) =>
     query(rules, connection, objects).allowed;
@@ -300,7 +300,7 @@ t.test('the verdict names the policy and the rule', async (t) => {
 
 t.test('policies select the ingress controller as a client and as a target', async (t) => {
   const labels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
-  const peers = [{ namespaceSelector: {}, podSelector: labelled(labels) }];
+  const peers = [{ namespaceSelector: {}, podSelector: labelSelector(labels) }];
   const fromIngress = policy({ ...allPods, ingress: [{ from: peers }] });
   const toIngress = policy({
     ...allPods,
@@ -324,18 +324,18 @@ t.test('policies select the ingress controller as a client and as a target', asy
       ],
     },
   ];
-  const indexOf = (policies: readonly NetworkPolicy[]) =>
+  const buildIndex = (policies: readonly NetworkPolicy[]) =>
     new PolicyIndex({ policies, pods, namespaces, slices });
   const isAllowedFromIngress = (policies: readonly NetworkPolicy[]) => {
     const from = { pod: ingressControllerAt('192.0.2.1') };
-    const index = indexOf(policies);
+    const index = buildIndex(policies);
     return allowed(index, { from, ...index.targetAt('10.244.1.10', 80), protocol: 'TCP' }).allowed;
   };
   t.equal(isAllowedFromIngress([]), true);
   t.equal(isAllowedFromIngress([denyIngress]), false, 'denied even for a pod on the node of the controller');
   t.equal(isAllowedFromIngress([denyIngress, fromIngress]), true);
   const isAllowedToIngress = (port: number) => {
-    const index = indexOf([toIngress]);
+    const index = buildIndex([toIngress]);
     const target = index.targetAt('192.0.2.1', port);
     return allowed(index, { from: index.partyAt('10.244.2.11'), ...target, protocol: 'TCP' }).allowed;
   };
@@ -360,7 +360,7 @@ t.test(
       policyTypes: ['Egress'],
       egress: [
         {
-          to: [{ namespaceSelector: {}, podSelector: labelled({ 'k8s-app': 'kube-dns' }) }],
+          to: [{ namespaceSelector: {}, podSelector: labelSelector({ 'k8s-app': 'kube-dns' }) }],
           ports: [{ port: 53, protocol: 'UDP' }],
         },
       ],

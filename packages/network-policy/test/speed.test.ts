@@ -1,6 +1,6 @@
 import t from 'tap';
 import { allowed, PolicyIndex } from '../src/index.js';
-import { labelled, policy, selectNamespace, selectPod } from './world.js';
+import { labelSelector, policy, selectNamespace, selectPod } from './world.js';
 
 t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s of CPU time', async (t) => {
   const spaces = Array.from({ length: 20 }, (_, i) => `n${i}`);
@@ -24,7 +24,7 @@ t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s
           { from: [{ ipBlock: { cidr: '198.51.100.0/24' } }], ports: [{ port: 81 }] },
           {
             from: [
-              { namespaceSelector: selectNamespace(`n${i % 13}`), podSelector: labelled({ pod: '3' }) },
+              { namespaceSelector: selectNamespace(`n${i % 13}`), podSelector: labelSelector({ pod: '3' }) },
             ],
             ports: [{ port: 80 }],
           },

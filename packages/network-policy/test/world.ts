@@ -52,9 +52,9 @@ export function policy(spec: NetworkPolicySpec, { name = 'policy', namespace = '
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name, namespace }, spec };
 }
 
-export const labelled = (labels: Record<string, string>): LabelSelector => ({ matchLabels: labels });
-export const selectPod = (name: string) => labelled({ pod: name });
-export const selectNamespace = (name: string) => labelled({ ns: name });
+export const labelSelector = (labels: Record<string, string>): LabelSelector => ({ matchLabels: labels });
+export const selectPod = (name: string) => labelSelector({ pod: name });
+export const selectNamespace = (name: string) => labelSelector({ ns: name });
 
 /**
  * Evaluates a connection whose sides are given as NAMESPACE/POD or as an address, such as `x/a -> y/b:80`,

@@ -82,7 +82,7 @@ export async function issueCertificate(
  * Whether the certificate and key belong together, were issued by this authority for exactly this subject,
  * and stay valid until `untilMs`. False for text that is not a certificate or key.
  */
-export function isUsable(
+export function isCertificateUsable(
   authority: CertificateKeyPair,
   pair: CertificateKeyPair,
   expectedSubject: CertificateSubject & { readonly untilMs: number },

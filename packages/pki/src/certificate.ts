@@ -21,7 +21,7 @@ const identifiers = {
   ecdsaWithSha256: '2a8648ce3d040302',
 } as const;
 type Identifier = keyof typeof identifiers;
-const identifier = (name: Identifier) => encode(tags.objectIdentifier, fromHex(identifiers[name]));
+const encodeIdentifier = (name: Identifier) => encode(tags.objectIdentifier, fromHex(identifiers[name]));
 
 /** Context-specific ASN.1 tags. */
 const fieldTags = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80, dnsName: 0x82, ipAddress: 0x87 };
@@ -49,7 +49,7 @@ export interface CertificateFields {
 export function signCertificate(fields: CertificateFields, issuerKey: KeyObject): string {
   if (issuerKey.asymmetricKeyType !== 'ec')
     throw new Error(`the key of the certificate authority must be ECDSA, not ${issuerKey.asymmetricKeyType}`);
-  const algorithm = sequence(identifier('ecdsaWithSha256'));
+  const algorithm = sequence(encodeIdentifier('ecdsaWithSha256'));
   const signed = sequence(
     encode(fieldTags.version, encode(tags.integer, fromHex('02'))), // Version 3.
     encode(tags.integer, fromHex(fields.serialNumber)),
@@ -75,7 +75,7 @@ function encodeTime(date: Date): Uint8Array {
 export function encodeName(commonName: string, organizations: readonly string[]): Uint8Array {
   const encodeAttribute = (type: Identifier, text: string) => {
     const tag = /^[A-Za-z0-9 '()+,./:=?-]*$/.test(text) ? tags.printableString : tags.utf8String;
-    return encode(tags.set, sequence(identifier(type), encode(tag, Buffer.from(text))));
+    return encode(tags.set, sequence(encodeIdentifier(type), encode(tag, Buffer.from(text))));
   };
   const groups = organizations.map((organization) => encodeAttribute('organization', organization));
   return sequence(encodeAttribute('commonName', commonName), ...groups);
@@ -102,9 +102,9 @@ function keyIdentifier({ publicKey }: Party): Uint8Array {
 }
 
 const extension = (name: Identifier, value: Uint8Array) =>
-  sequence(identifier(name), encode(tags.octetString, value));
+  sequence(encodeIdentifier(name), encode(tags.octetString, value));
 const criticalExtension = (name: Identifier, value: Uint8Array) =>
-  sequence(identifier(name), encodedTrue, encode(tags.octetString, value));
+  sequence(encodeIdentifier(name), encodedTrue, encode(tags.octetString, value));
 
 export function authorityExtensions(authority: Party): Uint8Array[] {
   return [
@@ -118,7 +118,7 @@ export function leafExtensions(issuer: Party, hosts: readonly string[]): Uint8Ar
   return [
     criticalExtension('basicConstraints', sequence()),
     criticalExtension('keyUsage', encode(tags.bitString, fromHex(keyUsages.leaf))),
-    extension('extendedKeyUsage', sequence(identifier('serverAuth'), identifier('clientAuth'))),
+    extension('extendedKeyUsage', sequence(encodeIdentifier('serverAuth'), encodeIdentifier('clientAuth'))),
     extension('authorityKeyIdentifier', sequence(encode(fieldTags.keyIdentifier, keyIdentifier(issuer)))),
     ...(hosts.length === 0 ? [] : [extension('subjectAltName', sequence(...hosts.map(encodeHost)))]),
   ];

@@ -14,7 +14,7 @@ export interface ClusterIdentities extends Topology {
   readonly kubernetesServiceAddress: string;
 }
 
-const local = ['localhost', '127.0.0.1'];
+const loopbackHosts = ['localhost', '127.0.0.1'];
 const apiserverHostnames = [
   'kubernetes',
   'kubernetes.default',
@@ -34,7 +34,7 @@ export function componentCertificates(cluster: ClusterIdentities): CertificateRe
     name,
     commonName,
     organizations,
-    hosts: [name, ...local, ...cluster.addressesOf(name), ...hosts],
+    hosts: [name, ...loopbackHosts, ...cluster.addressesOf(name), ...hosts],
   });
   return [
     ...instancesOf(cluster).map(({ name, description: { identity } }) => {

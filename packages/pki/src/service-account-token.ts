@@ -39,8 +39,8 @@ export function subjectOf(namespace: string, name: string): string {
 
 export function signToken(key: SigningKey | 'unsigned', issuer: string, claims: TokenClaims): string {
   const { namespace, serviceAccount, pod, secret, node, warnAfter } = claims;
-  const optional = { pod, secret, node, warnafter: warnAfter };
-  const presentClaims = Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined));
+  const optionalClaims = { pod, secret, node, warnafter: warnAfter };
+  const presentClaims = Object.fromEntries(Object.entries(optionalClaims).filter(([, value]) => value !== undefined));
   return signJwt(key, {
     aud: claims.audiences,
     exp: claims.expires,

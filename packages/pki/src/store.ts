@@ -5,7 +5,7 @@ import {
   type CertificateSubject,
   createAuthority,
   issueCertificate,
-  isUsable,
+  isCertificateUsable,
 } from './authority.js';
 import { acceptedKeysPem, generateSigningKeyPem, serviceAccountKeys } from './service-account-keys.js';
 
@@ -115,7 +115,7 @@ async function ensureCertificate(
   const [certPem, keyPem] = await readPair(world, directory, request.name);
   const validUntilMs = world.clock.nowMs() + renewBeforeMs;
   if (certPem !== undefined && keyPem !== undefined) {
-    if (isUsable(authority, { certPem, keyPem }, { ...request, untilMs: validUntilMs })) return;
+    if (isCertificateUsable(authority, { certPem, keyPem }, { ...request, untilMs: validUntilMs })) return;
   }
   await writePair(
     world,

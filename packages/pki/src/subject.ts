@@ -8,7 +8,7 @@ export interface SubjectNames {
 
 const utf16 = new TextDecoder('utf-16be', { fatal: true });
 const utf8 = new TextDecoder('utf-8', { fatal: true });
-const latin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
+const decodeLatin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
 
 /**
  * String types of ASN.1 by tag (X.680, 8.6). Every type must be decoded. Otherwise a CSR could hide the group
@@ -16,9 +16,9 @@ const latin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
  */
 const decoders: ReadonlyMap<number, (bytes: Uint8Array) => string> = new Map([
   [0x0c, (bytes: Uint8Array) => utf8.decode(bytes)],
-  [0x13, latin1], // PrintableString
-  [0x14, latin1], // TeletexString
-  [0x16, latin1], // IA5String
+  [0x13, decodeLatin1], // PrintableString
+  [0x14, decodeLatin1], // TeletexString
+  [0x16, decodeLatin1], // IA5String
   [0x1c, utf32], // UniversalString
   [0x1e, (bytes: Uint8Array) => utf16.decode(bytes)],
 ]);

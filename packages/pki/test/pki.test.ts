@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { createSimulation, type World } from '@kubelab/world';
 import t from 'tap';
-import { createAuthority, issueCertificate, isUsable } from '../src/authority.js';
+import { createAuthority, issueCertificate, isCertificateUsable } from '../src/authority.js';
 import {
   type CertificateRequest,
   componentCertificates,
@@ -24,7 +24,7 @@ const request: CertificateRequest = {
  * Runs a test with a simulated disk and clock. The loop also yields to the real event loop, because
  * certificates are issued in real time.
  */
-async function inWorld(
+async function withSimulatedWorld(
   body: (world: World, skewClock: (ms: number) => void) => Promise<void>,
 ): Promise<void> {
   const simulation = createSimulation({ seed: 1 });
@@ -46,7 +46,7 @@ async function readPkiFile(world: World, name: string): Promise<string> {
 }
 
 t.test('a certificate contains its owner, groups and hosts, and works for servers and clients', async (t) => {
-  await inWorld(async (world) => {
+  await withSimulatedWorld(async (world) => {
     await ensurePki(world, directory, [request]);
     const certificate = new X509Certificate(await readPkiFile(world, 'node-1.crt'));
     const authority = new X509Certificate(await readPkiFile(world, 'ca.crt'));
@@ -66,7 +66,7 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
 });
 
 t.test('a certificate is reissued if its subject or hosts change, or if it is about to expire', async (t) => {
-  await inWorld(async (world, skewClock) => {
+  await withSimulatedWorld(async (world, skewClock) => {
     const ensureCertificate = async (overrides: Partial<CertificateRequest> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...overrides }]);
       return readPkiFile(world, 'node-1.crt');
@@ -86,7 +86,7 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
 });
 
 t.test('certificates and keys that do not match, or are not PEM, are replaced', async (t) => {
-  await inWorld(async (world) => {
+  await withSimulatedWorld(async (world) => {
     await ensurePki(world, directory, [request, { ...request, name: 'node-2' }]);
     const originalPem = await readPkiFile(world, 'node-1.crt');
     await world.disk.writeFileAtomic(`${directory}/node-1.key`, await readPkiFile(world, 'node-2.key'));
@@ -99,7 +99,7 @@ t.test('certificates and keys that do not match, or are not PEM, are replaced', 
 });
 
 t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what to do', async (t) => {
-  await inWorld(async (world, skewClock) => {
+  await withSimulatedWorld(async (world, skewClock) => {
     await ensurePki(world, directory, [request]);
     const caKey = await readPkiFile(world, 'ca.key');
     await world.disk.writeFileAtomic(`${directory}/ca.key`, await readPkiFile(world, 'node-1.key'));
@@ -157,7 +157,7 @@ t.test('a kubeconfig contains its certificates', async (t) => {
 });
 
 t.test('a certificate can be replaced by an expired one, and the next start renews it', async (t) => {
-  await inWorld(async (world) => {
+  await withSimulatedWorld(async (world) => {
     await ensurePki(world, directory, [request]);
     await reissueCertificate(world, directory, request, { expired: true });
     const nowMs = world.clock.nowMs();
@@ -187,7 +187,7 @@ t.test('OpenSSL reads unusual names, addresses and dates as they were given', as
   t.equal(certificate.checkHost('a.name-39.example'), dnsNames[39]);
   t.equal(certificate.validFrom, 'Dec 30 23:00:00 2049 GMT');
   t.equal(certificate.validTo, 'Jan  2 00:00:00 2050 GMT');
-  t.ok(isUsable(authority, pair, { ...subject, untilMs: options.nowMs }), 'subject and signature are right');
+  t.ok(isCertificateUsable(authority, pair, { ...subject, untilMs: options.nowMs }), 'subject and signature are right');
   const { privateKey } = generateKeyPairSync('ed25519');
   const keyPem = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
   await t.rejects(issueCertificate({ ...authority, keyPem }, subject, options), /must be ECDSA/);

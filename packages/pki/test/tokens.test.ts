@@ -26,7 +26,7 @@ const claims: TokenClaims = {
   id: 'j',
 };
 
-async function inWorld(body: (world: World) => Promise<void>): Promise<void> {
+async function withSimulatedWorld(body: (world: World) => Promise<void>): Promise<void> {
   const simulation = createSimulation({ seed: 1 });
   let isDone = false;
   const result = body(simulation.world('host')).finally(() => {
@@ -48,16 +48,16 @@ t.test('service account token claims survive signing and parsing, and invalid cl
   t.equal(readTokenClaims({ ...verified, sub: 'system:serviceaccount:team:other' }), undefined);
   t.equal(readTokenClaims({ ...verified, exp: 'never' }), undefined);
   t.equal(readTokenClaims({ ...verified, 'kubernetes.io': {} }), undefined);
-  const legacy = { namespace: 'team', secretName: 's', serviceAccount: claims.serviceAccount };
-  const verifiedLegacyClaims = verifyJwt([key], signLegacyToken(key, legacy));
-  t.strictSame(readLegacyClaims(verifiedLegacyClaims ?? {}), legacy);
+  const legacyClaims = { namespace: 'team', secretName: 's', serviceAccount: claims.serviceAccount };
+  const verifiedLegacyClaims = verifyJwt([key], signLegacyToken(key, legacyClaims));
+  t.strictSame(readLegacyClaims(verifiedLegacyClaims ?? {}), legacyClaims);
   t.equal(readLegacyClaims(verified ?? {}), undefined);
-  t.equal(verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacy)), undefined);
+  t.equal(verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacyClaims)), undefined);
   t.end();
 });
 
 t.test('after a key rotation, tokens of the previous key are still accepted', async (t) => {
-  await inWorld(async (world) => {
+  await withSimulatedWorld(async (world) => {
     const readPkiFile = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
     const loadKeys = async () => serviceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
     await ensurePki(world, '/pki', []);

@@ -52,8 +52,8 @@ export async function authorize(request: AuthorizationRequest): Promise<string |
   const { challenges, credentials } = request;
   const bearerChallenge = challenges.find(({ scheme }) => scheme === 'bearer');
   if (bearerChallenge !== undefined) return `Bearer ${await fetchToken(request, bearerChallenge)}`;
-  const isBasic = challenges.some(({ scheme }) => scheme === 'basic');
-  return isBasic && credentials !== undefined ? basicAuthHeader(credentials) : undefined;
+  const offersBasic = challenges.some(({ scheme }) => scheme === 'basic');
+  return offersBasic && credentials !== undefined ? basicAuthHeader(credentials) : undefined;
 }
 
 async function fetchToken(

@@ -75,7 +75,7 @@ export class RegistryClient {
   }
 
   /** Fetches a manifest or an index, by tag or digest. */
-  async manifest(tagOrDigest: string): Promise<ManifestDocument> {
+  async fetchManifest(tagOrDigest: string): Promise<ManifestDocument> {
     const isByDigest = isDigest(tagOrDigest);
     const response = await this.#request(
       `manifests/${tagOrDigest}`,

@@ -46,8 +46,8 @@ async function* pipeThrough(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip):
 
 /** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new decoder. */
 function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const native = propertiesOf(zlib).createZstdDecompress;
-  if (typeof native === 'function') return pipeThrough(frame, native({ chunkSize: zstdPieceBytes }));
+  const createNativeDecoder = propertiesOf(zlib).createZstdDecompress;
+  if (typeof createNativeDecoder === 'function') return pipeThrough(frame, createNativeDecoder({ chunkSize: zstdPieceBytes }));
   return unzstdInJs(frame);
 }
 

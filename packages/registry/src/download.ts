@@ -44,7 +44,7 @@ export async function download({ timers }: World, writer: BlobWriter, source: Do
 async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: Download): Promise<void> {
   const { digest, size } = descriptor;
   const { start, chunks, close } = await open(writer.bytes);
-  async function* limited(): AsyncGenerator<Uint8Array> {
+  async function* sizeCheckedChunks(): AsyncGenerator<Uint8Array> {
     let receivedBytes = start;
     for await (const chunk of chunks) {
       signal?.throwIfAborted();
@@ -56,7 +56,7 @@ async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: 
   try {
     if (start > writer.bytes) throw new RegistryError('invalid', 'the registry omitted part of the blob');
     if (start < writer.bytes) await writer.resumeAt(start);
-    await writer.append(limited());
+    await writer.append(sizeCheckedChunks());
     if (writer.bytes < size)
       throw Object.assign(new Error('the response ended early'), { code: 'ECONNRESET' });
   } finally {

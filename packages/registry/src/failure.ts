@@ -75,9 +75,9 @@ export async function readStatusError(response: HttpResponse, resource: string):
 /** Docker Hub sends `ratelimit-limit: 100;w=21600`: how many pulls in how many seconds. */
 function rateLimitMessage(headers: HttpResponse['headers']): string {
   const [, pulls, seconds] = /^(\d+);w=(\d+)/.exec(headers['ratelimit-limit'] ?? '') ?? [];
-  const limit =
+  const limitText =
     pulls === undefined ? '' : ` of ${pulls} pulls in ${Math.round(Number(seconds) / 3600)} hours`;
-  return `429 Too Many Requests: you have reached the registry's limit${limit}; log in with an imagePullSecret, or use a mirror`;
+  return `429 Too Many Requests: you have reached the registry's limit${limitText}; log in with an imagePullSecret, or use a mirror`;
 }
 
 async function readErrorMessage(response: HttpResponse): Promise<string> {

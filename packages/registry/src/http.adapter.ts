@@ -110,7 +110,7 @@ function sendRequest(request: ClientRequest): Promise<HttpResponse> {
         headers: headersOf(message),
         body: message,
         // Drains a short response, so that its connection can be reused.
-        discard: () => void (isShort(request, message) ? message.resume() : message.destroy()),
+        discard: () => void (isShortResponse(request, message) ? message.resume() : message.destroy()),
       }),
     );
     request.end();
@@ -118,7 +118,7 @@ function sendRequest(request: ClientRequest): Promise<HttpResponse> {
 }
 
 const shortBytes = 16 * 1024;
-const isShort = ({ method }: ClientRequest, { headers }: IncomingMessage) =>
+const isShortResponse = ({ method }: ClientRequest, { headers }: IncomingMessage) =>
   method === 'HEAD' || Number(headers['content-length'] ?? Number.POSITIVE_INFINITY) <= shortBytes;
 
 const headersOf = ({ headers }: IncomingMessage) =>

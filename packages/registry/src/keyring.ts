@@ -21,12 +21,12 @@ export function credentialsFor(reference: ImageReference, secrets: readonly Pull
   const entries = secrets.flatMap(parseEntries);
   const keys = [...new Set(entries.map(keyOf))].sort().reverse();
   const sorted = keys.flatMap((key) => entries.filter((entry) => keyOf(entry) === key));
-  const matching = sorted.filter((entry) => matchesImage(entry, reference));
+  const matchingEntries = sorted.filter((entry) => matchesImage(entry, reference));
   const isDockerHub = reference.registry === 'docker.io';
   // If no entry matches an image on Docker Hub, fall back to the credentials for index.docker.io.
   const selectedEntries =
-    matching.length > 0 || !isDockerHub
-      ? matching
+    matchingEntries.length > 0 || !isDockerHub
+      ? matchingEntries
       : sorted.filter((entry) => keyOf(entry) === 'index.docker.io');
   return selectedEntries.map(({ credentials }) => credentials);
 }
@@ -63,12 +63,12 @@ function parseCredentials(value: object): Credentials | undefined {
  */
 function matchesImage({ host, port, path }: Entry, { registry, repository }: ImageReference): boolean {
   const [, name = '', registryPort = ''] = /^(.*?)(?::(\d+))?$/.exec(registry) ?? [];
-  const [hostPatterns, labels] = [host.split('.'), name.split('.')];
+  const [hostPatterns, hostLabels] = [host.split('.'), name.split('.')];
   return (
     port === registryPort &&
-    hostPatterns.length === labels.length &&
+    hostPatterns.length === hostLabels.length &&
     `/${repository}`.startsWith(path) &&
-    hostPatterns.every((pattern, index) => globToRegExp(pattern).test(labels[index] ?? ''))
+    hostPatterns.every((pattern, index) => globToRegExp(pattern).test(hostLabels[index] ?? ''))
   );
 }
 

@@ -105,14 +105,14 @@ async function loadDockerSave(
     const content = { schemaVersion: 2, mediaType: dockerTypes.manifest, config, layers };
     const { digest, size } = await store.addContent([new TextEncoder().encode(JSON.stringify(content))]);
     const manifest = { mediaType: dockerTypes.manifest, digest, size };
-    for (const name of namesOf(options, RepoTags ?? []))
+    for (const name of qualifyNames(options, RepoTags ?? []))
       loadedImages.push({ name, digest, manifest, source: 'file', createdAtMs: world.clock.nowMs() });
   }
   return loadedImages;
 }
 
 /** Returns the fully qualified form of the option `name` if it is set, or else of the names in the file. */
-function namesOf({ name, path }: LoadOptions, namesInFile: readonly string[]): string[] {
+function qualifyNames({ name, path }: LoadOptions, namesInFile: readonly string[]): string[] {
   const imageNames = name === undefined ? namesInFile : [name];
   if (imageNames.length === 0)
     throw new RegistryError(
@@ -136,14 +136,14 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
   for (const name of imageNames) {
     const sameName = manifests.filter((candidate) => layoutName(options, candidate) === name);
     // A layout may name the image of each platform, or one index for all.
-    const [only] = sameName;
+    const [firstManifest] = sameName;
     const top =
-      sameName.length === 1 && only !== undefined
-        ? only
+      sameName.length === 1 && firstManifest !== undefined
+        ? firstManifest
         : requirePlatform({ manifests: sameName }, architecture);
     await importVerifiedBlob(options, source, top);
     const manifest = isIndex(top)
-      ? await resolveManifest(options, await store.json<ImageIndex>(top.digest), (document) =>
+      ? await resolveManifest(options, await store.readJson<ImageIndex>(top.digest), (document) =>
           importVerifiedBlob(options, source, document).then(() => document),
         )
       : top;
@@ -162,11 +162,11 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
  */
 function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
   const annotatedName = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
-  const isComplete = annotatedName !== undefined && /[/:]/.test(annotatedName);
+  const isFullName = annotatedName !== undefined && /[/:]/.test(annotatedName);
   const fileStem = basename(options.path).replace(/(\.oci)?\.tar(\.\w+)?$|\.tgz$/, '');
-  const fullName = isComplete ? annotatedName : `${fileStem}:${annotatedName ?? 'latest'}`;
-  const isUnnamed = !isComplete && options.path === standardInput;
-  return namesOf(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
+  const fullName = isFullName ? annotatedName : `${fileStem}:${annotatedName ?? 'latest'}`;
+  const isUnnamed = !isFullName && options.path === standardInput;
+  return qualifyNames(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
 }
 
 async function importVerifiedBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
@@ -178,7 +178,7 @@ async function importVerifiedBlob({ path }: LoadOptions, source: Source, { diges
 }
 
 function folderSource(store: ImageStore, file: ImageFile): Source {
-  const orAbsent = async <T>(read: () => Promise<T>) => {
+  const undefinedIfMissing = async <T>(read: () => Promise<T>) => {
     try {
       return await read();
     } catch (error) {
@@ -187,8 +187,8 @@ function folderSource(store: ImageStore, file: ImageFile): Source {
     }
   };
   return {
-    readText: (path) => orAbsent(async () => readText(file.read(path))),
-    importBlob: (path) => orAbsent(() => store.addContent(file.read(path))),
+    readText: (path) => undefinedIfMissing(async () => readText(file.read(path))),
+    importBlob: (path) => undefinedIfMissing(() => store.addContent(file.read(path))),
   };
 }
 
@@ -206,7 +206,7 @@ async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
 /** Reads an archive once, from beginning to end, because it may be a pipe. */
 async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source> {
   const blobs = new Map<string, Descriptor>();
-  const links = new Map<string, string>();
+  const symlinkTargets = new Map<string, string>();
   const entries = readTar(decompress(file.read('')));
   for (let next = await entries.next(); next.done !== true; ) {
     const entry = next.value;
@@ -216,7 +216,7 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
     }
     next = await entries.next();
     // Older versions of `docker save` write a shared layer once, and use symlinks for further images.
-    if (entry.type === 'symlink') links.set(entry.path, posix.join(posix.dirname(entry.path), entry.target));
+    if (entry.type === 'symlink') symlinkTargets.set(entry.path, posix.join(posix.dirname(entry.path), entry.target));
     if (entry.type !== 'file') continue;
     const { sizeBytes } = entry;
     async function* content() {
@@ -232,7 +232,7 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
     if (entry.path.startsWith('blobs/') || /\.json$|\.tar$|^oci-layout$/.test(entry.path))
       blobs.set(entry.path, await store.addContent(content()));
   }
-  const findBlob = (name: string) => blobs.get(links.get(name) ?? name);
+  const findBlob = (name: string) => blobs.get(symlinkTargets.get(name) ?? name);
   return {
     readText: async (name) => {
       const blob = findBlob(name);

@@ -25,13 +25,13 @@ export function choosePlatform(
   architecture: string,
 ): Descriptor | undefined {
   const platformNames = runnablePlatforms[architecture] ?? [architecture];
-  const linux = manifests.filter(({ platform }) => platform?.os === 'linux');
+  const linuxManifests = manifests.filter(({ platform }) => platform?.os === 'linux');
   for (const name of platformNames) {
-    const matchingManifest = linux.find(({ platform }) => platformName(platform ?? {}) === name);
+    const matchingManifest = linuxManifests.find(({ platform }) => platformName(platform ?? {}) === name);
     if (matchingManifest !== undefined) return matchingManifest;
   }
   return (
-    linux.find(({ platform }) => platform?.architecture === architecture) ??
+    linuxManifests.find(({ platform }) => platform?.architecture === architecture) ??
     manifests.find(({ platform }) => !isRecord(platform))
   );
 }

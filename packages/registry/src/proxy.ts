@@ -36,7 +36,7 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
     .split(',')
     .map((entry) => entry.trim().toLowerCase())
     .filter((entry) => entry !== '');
-  if (noProxyEntries.some((entry) => isExempt(url.hostname.toLowerCase(), port, entry))) return undefined;
+  if (noProxyEntries.some((entry) => matchesNoProxy(url.hostname.toLowerCase(), port, entry))) return undefined;
   const address = proxySetting.includes('://') ? proxySetting : `http://${proxySetting}`;
   if (URL.canParse(address) && /^https?:/i.test(address)) return new URL(address);
   // The error omits the variable's value, which may contain a password.
@@ -72,7 +72,7 @@ export function createProxyError(cause: unknown, { proxy, url }: { readonly prox
 const proxyVariableOf = ({ protocol }: URL) => (protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
 const bypassAdvice = ({ hostname }: URL) => `or add ${hostname} to NO_PROXY`;
 
-function isExempt(host: string, port: string, entry: string): boolean {
+function matchesNoProxy(host: string, port: string, entry: string): boolean {
   if (entry === '*') return true;
   const [, name = '', entryPort] = /^(\[[^\]]+\]|[^:]+|[^:]*:[^:]*:.*?)(?::(\d+))?$/.exec(entry) ?? [];
   if (entryPort !== undefined && entryPort !== port) return false;
@@ -84,9 +84,9 @@ function isExempt(host: string, port: string, entry: string): boolean {
 
 /** IPv4 only. */
 function isInCidr(host: string, cidr: string): boolean {
-  const [network = '', length = ''] = cidr.split('/');
+  const [network = '', prefixLength = ''] = cidr.split('/');
   const [address, networkAddress] = [ipv4ToNumber(host), ipv4ToNumber(network)];
-  const prefixBits = Number(length);
+  const prefixBits = Number(prefixLength);
   if (address === undefined || networkAddress === undefined || !(prefixBits >= 0 && prefixBits <= 32)) return false;
   const size = 2 ** (32 - prefixBits);
   return Math.floor(address / size) === Math.floor(networkAddress / size);

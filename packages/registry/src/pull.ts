@@ -87,7 +87,7 @@ async function fetchImage(
   const storedImage = await store.find(name);
   if (storedImage?.source === 'registry' && (await isCurrent(store, client, reference, storedImage))) return storedImage;
   const top = await resolve(store, client, target);
-  const index = await store.json<ImageIndex & { readonly schemaVersion?: number }>(top.digest);
+  const index = await store.readJson<ImageIndex & { readonly schemaVersion?: number }>(top.digest);
   if (index.schemaVersion === 1)
     throw new RegistryError(
       'invalid',
@@ -149,7 +149,7 @@ async function fetchDocument(
   client: RegistryClient,
   tagOrDigest: string,
 ): Promise<Descriptor> {
-  const { descriptor, bytes } = await client.manifest(tagOrDigest);
+  const { descriptor, bytes } = await client.fetchManifest(tagOrDigest);
   await store.addBytes(descriptor, bytes);
   return descriptor;
 }
@@ -157,13 +157,13 @@ async function fetchDocument(
 /** Returns this machine's manifest, also from an index inside the index. `storeDocument` stores a document. */
 export async function resolveManifest(
   { store, architecture }: Pick<PullOptions, 'store' | 'architecture'>,
-  outermost: ImageIndex,
+  rootIndex: ImageIndex,
   storeDocument: (document: Descriptor) => Promise<Descriptor>,
 ): Promise<Descriptor> {
-  let index = outermost;
+  let index = rootIndex;
   for (let depth = 0; depth < indexesMax; depth += 1) {
     const document = await storeDocument(requirePlatform(index, architecture));
-    index = await store.json<ImageIndex>(document.digest);
+    index = await store.readJson<ImageIndex>(document.digest);
     if (!Array.isArray(index.manifests)) return document;
   }
   throw new RegistryError('invalid', `the image has more than ${indexesMax} nested indexes`);
@@ -171,7 +171,7 @@ export async function resolveManifest(
 
 /** Returns the configuration and the layers of an image. */
 export async function blobsOf(store: ImageStore, name: string, manifest: Descriptor): Promise<Descriptor[]> {
-  const { config, layers } = await store.json<Partial<Manifest>>(manifest.digest);
+  const { config, layers } = await store.readJson<Partial<Manifest>>(manifest.digest);
   if (config === undefined || !Array.isArray(layers))
     throw new RegistryError('invalid', `${name} is not a container image (${manifest.mediaType})`);
   if (layers.length > layersMax)
@@ -219,7 +219,7 @@ async function fetchBlobs(
         abortOnFailure.abort(new RegistryError('unavailable', 'another layer of the image failed'));
         if (error instanceof RegistryError) throw error;
         throw isConnectionError(error)
-          ? new RegistryError('unavailable', `${digest}: ${message(error)}`)
+          ? new RegistryError('unavailable', `${digest}: ${errorMessage(error)}`)
           : error;
       }
     }
@@ -247,5 +247,5 @@ class Deferred {
   }
 }
 
-const message = (error: unknown) => messageOf(error);
+const errorMessage = (error: unknown) => messageOf(error);
 const isConnectionError = (error: unknown) => isBrokenConnection(error) && !(error instanceof DiskError);

@@ -84,8 +84,8 @@ export class ImageStore {
     if (digest === undefined) return this.#readRecord<StoredImage>(this.#nameFile(name));
     return (await this.list()).find((image) => {
       const stored = parseReference(image.name);
-      const isSame = stored.registry === registry && stored.repository === repository;
-      return isSame && (image.digest === digest || image.manifest.digest === digest);
+      const isSameRepository = stored.registry === registry && stored.repository === repository;
+      return isSameRepository && (image.digest === digest || image.manifest.digest === digest);
     });
   }
 
@@ -123,7 +123,7 @@ export class ImageStore {
   }
 
   /** Reads a manifest, an index or a configuration. Rejects with RegistryError if it is absent or damaged. */
-  async json<T extends object>(digest: string): Promise<T> {
+  async readJson<T extends object>(digest: string): Promise<T> {
     const path = this.blobPath(digest);
     if (!(await this.hasBlob(digest)))
       throw new RegistryError('notFound', `the image store has no blob ${digest}`);
@@ -345,15 +345,15 @@ export class ImageStore {
     if (!(await disk.exists(this.directory))) return;
     await this.withLock('collect', async () => {
       if ((await this.pulls()).length > 0) return;
-      const needed = new Set<string>();
+      const neededDigests = new Set<string>();
       for (const image of await this.list())
-        for (const digest of await this.#blobsOf(image)) needed.add(digest);
+        for (const digest of await this.#blobsOf(image)) neededDigests.add(digest);
       for (const algorithm of await this.#listFolder('blobs'))
         for (const hex of await this.#listFolder(`blobs/${algorithm}`))
-          if (!needed.has(`${algorithm}:${hex}`))
+          if (!neededDigests.has(`${algorithm}:${hex}`))
             await disk.remove(`${this.directory}/blobs/${algorithm}/${hex}`);
       for (const name of await this.#listFolder('checksums'))
-        if (!needed.has(name.replace('-', ':'))) await disk.remove(`${this.directory}/checksums/${name}`);
+        if (!neededDigests.has(name.replace('-', ':'))) await disk.remove(`${this.directory}/checksums/${name}`);
       for (const name of await this.#listFolder('pulls'))
         await disk.remove(`${this.directory}/locks/${pullLockName(name)}`);
       for (const folder of ['partial', 'pulls'])
@@ -365,7 +365,7 @@ export class ImageStore {
   /** Returns the digests of all blobs of an image. */
   async #blobsOf({ digest, manifest }: StoredImage): Promise<string[]> {
     try {
-      const { config, layers } = await this.json<Manifest>(manifest.digest);
+      const { config, layers } = await this.readJson<Manifest>(manifest.digest);
       return [digest, manifest.digest, config.digest, ...layers.map((layer) => layer.digest)];
     } catch (error) {
       // If its manifest is absent or damaged, the other blobs of an image are of no use.

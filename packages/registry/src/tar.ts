@@ -94,7 +94,7 @@ async function* readEntries(source: ByteReader, sparse: boolean): AsyncGenerator
     verifyChecksum(header);
     // In a ustar header, the type flag is at offset 156 and the size at offset 124.
     const flag = String.fromCharCode(header[156] ?? 0);
-    const sizeBytes = numberAt(header, 124, 12);
+    const sizeBytes = readNumberField(header, 124, 12);
     // Extension headers: x is pax, g is global pax, and L and K are GNU's long name and long link target.
     if ('xgLK'.includes(flag)) {
       if (sizeBytes > extensionBytesMax) throw new TarError(`an extension header of ${sizeBytes} bytes`);
@@ -137,8 +137,8 @@ function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensio
 }
 
 /** Parses `OFFSET,SIZE,OFFSET,SIZE`. */
-function parseExtents(map: string, { path, sizeBytes }: TarEntry): Extent[] {
-  const numbers = map.split(',');
+function parseExtents(sparseMap: string, { path, sizeBytes }: TarEntry): Extent[] {
+  const numbers = sparseMap.split(',');
   const extents: Extent[] = [];
   let end = 0;
   for (let index = 0; index < numbers.length; index += 2) {
@@ -216,7 +216,7 @@ function textAt(bytes: Buffer, start: number, length: number): string {
 }
 
 /** Parses octal digits, or GNU's binary form for large numbers, whose first bit is set. */
-function numberAt(header: Buffer, start: number, length: number): number {
+function readNumberField(header: Buffer, start: number, length: number): number {
   const field = header.subarray(start, start + length);
   if (((field[0] ?? 0) & 0x80) === 0) {
     const digits = field
@@ -240,5 +240,5 @@ function requireSize(value: number): number {
 function verifyChecksum(header: Buffer): void {
   let sum = 0;
   for (let at = 0; at < blockBytes; at += 1) sum += at >= 148 && at < 156 ? 0x20 : (header[at] ?? 0);
-  if (numberAt(header, 148, 8) !== sum) throw new TarError('this is not a tar archive, or it is damaged');
+  if (readNumberField(header, 148, 8) !== sum) throw new TarError('this is not a tar archive, or it is damaged');
 }

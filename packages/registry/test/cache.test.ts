@@ -46,7 +46,7 @@ t.test('a later pull reuses cached layers, but notices a moved tag or revoked cr
   const { image, store, warning } = await pullIntoNewStore();
   t.strictSame([image.digest, layerDownloadCount(), warning], [digest, 1, undefined]);
   t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
-  registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
+  registry.intercept = (_, response) => response.writeHead(403).end() !== undefined;
   await t.rejects(pullIntoNewStore(), { code: 'denied' });
 });
 

@@ -69,11 +69,11 @@ t.test('an OCI image layout loads from a folder or an archive', async (t) => {
 
 t.test('`docker save` archives load in the old format (symlinks) and the new one (blobs)', async (t) => {
   const { store, load, write, pack, directory } = setUp(t);
-  const [small, large] = [randomBytes(1000), randomBytes(1_500_000)];
+  const [small, largeLayer] = [randomBytes(1000), randomBytes(1_500_000)];
   const config = Buffer.from(JSON.stringify({ config: { Cmd: ['x'] } }));
   write('old/config.json', config);
   write('old/1/layer.tar', small);
-  write('old/2/layer.tar', large);
+  write('old/2/layer.tar', largeLayer);
   write('old/1/json', '{}');
   mkdirSync(join(directory, 'old/3'));
   symlinkSync('../1/layer.tar', join(directory, 'old/3/layer.tar'));
@@ -85,10 +85,10 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
     images.map(({ name }) => name),
     ['docker.io/library/web:1', 'docker.io/team/web:1'],
   );
-  const manifest = await store.json<Manifest>(images[0]?.manifest.digest ?? '');
+  const manifest = await store.readJson<Manifest>(images[0]?.manifest.digest ?? '');
   t.strictSame(
     manifest.layers.map(({ digest }) => digest),
-    [small, large, small].map(digestOf),
+    [small, largeLayer, small].map(digestOf),
   );
   t.equal(manifest.config.digest, digestOf(config));
   write('old/manifest.json', [{ Config: 'config.json', RepoTags: null, Layers }]);

@@ -28,7 +28,7 @@ interface Document {
 
 /**
  * A registry on a free port of 127.0.0.1 that holds its images in memory, for tests of image pulls. Tests
- * inject faults through `instead`.
+ * inject faults through `intercept`.
  */
 export class MockRegistry {
   readonly blobs = new Map<string, Buffer>();
@@ -41,7 +41,7 @@ export class MockRegistry {
    * A hook that sees each request first. It returns true if it has handled the request, and the registry then
    * skips its normal response.
    */
-  instead: (request: IncomingMessage, response: ServerResponse) => boolean = () => false;
+  intercept: (request: IncomingMessage, response: ServerResponse) => boolean = () => false;
   readonly #server: Server;
 
   private constructor(server: Server) {
@@ -99,7 +99,7 @@ export class MockRegistry {
   #respond(request: IncomingMessage, response: ServerResponse): void {
     this.requests.push(`${request.method} ${request.url}`);
     this.headers.push(request.headers);
-    if (this.instead(request, response)) return;
+    if (this.intercept(request, response)) return;
     const [, repository = '', kind, name = ''] =
       /^\/v2\/(.+)\/(manifests|blobs)\/([^?]+)/.exec(request.url ?? '') ?? [];
     const separator = name.includes(':') ? '@' : ':';

@@ -10,7 +10,7 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   const [, valid = ''] = users;
   const decodeBasicAuth = (authorization = '') =>
     Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
-  registry.instead = ({ url = '', headers }, response) => {
+  registry.intercept = ({ url = '', headers }, response) => {
     if (url.startsWith('/token')) {
       t.match(url, 'service=here&scope=repository%3Aprivate%2Fapp%3Apull');
       const isValidLogin = decodeBasicAuth(headers.authorization) === valid;
@@ -39,7 +39,7 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   });
   await pull(`${host}/private/app`, { credentials: right });
   await store.remove(`${host}/private/app:latest`);
-  registry.instead = ({ headers }, response) => {
+  registry.intercept = ({ headers }, response) => {
     if (decodeBasicAuth(headers.authorization) === valid) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x, y"' }).end();
     return true;
@@ -50,7 +50,7 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
 
 t.test('a refused anonymous token is not reported as a wrong password', async (t) => {
   const { registry, pull, host } = await setUp(t);
-  registry.instead = ({ url = '' }, response) => {
+  registry.intercept = ({ url = '' }, response) => {
     if (url.startsWith('/token'))
       response.writeHead(403).end('{"errors":[{"code":"DENIED","message":"requested access is denied"}]}');
     else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${host}/token"` }).end();
@@ -67,7 +67,7 @@ t.test('the required scope of a token depends on the path of the mirror', async 
   registry.addImage('hub/library/nginx', 'latest', [randomBytes(10)]);
   writeHostsToml('docker.io', `server = "http://${host}/v2/hub"\noverride_path = true\n`);
   const scope = 'repository:hub/library/nginx:pull';
-  registry.instead = ({ url = '', headers }, response) => {
+  registry.intercept = ({ url = '', headers }, response) => {
     if (url.startsWith('/token')) {
       const token = new URL(url, 'http://x').searchParams.getAll('scope').includes(scope) ? 'good' : 'other';
       response.end(JSON.stringify({ token }));
@@ -88,8 +88,8 @@ t.test('after a redirect, no credentials are sent', async (t) => {
   t.teardown(() => storage.close());
   const layer = randomBytes(10);
   registry.addImage('app', 'latest', [layer]);
-  storage.instead = (_, response) => void response.end(layer) === undefined;
-  registry.instead = ({ url, headers }, response) => {
+  storage.intercept = (_, response) => void response.end(layer) === undefined;
+  registry.intercept = ({ url, headers }, response) => {
     if (headers.authorization === undefined)
       response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     else if (url?.endsWith(digestOf(layer)))
@@ -106,14 +106,14 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
   const { registry: sourceRegistry, pull, host } = await setUp(t);
   const { registry: targetRegistry } = await setUp(t);
   targetRegistry.addImage('moved/app', 'latest', [randomBytes(10)]);
-  sourceRegistry.instead = ({ url = '', headers }, response) => {
+  sourceRegistry.intercept = ({ url = '', headers }, response) => {
     if (headers.authorization?.startsWith('Basic '))
       response.writeHead(307, { location: `http://${targetRegistry.host}${url.replace('/app/', '/moved/app/')}` });
     else response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' });
     response.end();
     return true;
   };
-  targetRegistry.instead = ({ url, headers }, response) => {
+  targetRegistry.intercept = ({ url, headers }, response) => {
     if (headers.authorization === 'Bearer good') return false;
     if (url === '/token?scope=repository%3Amoved%2Fapp%3Apull') response.end('{"token":"good"}');
     else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${targetRegistry.host}/token"` }).end();
@@ -131,8 +131,8 @@ t.test('when a token server redirects, the password is sent only to the same ori
   const { registry, pull, host } = await setUp(t);
   const { registry: otherServer } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
-  otherServer.instead = (_, response) => void response.end('{"token":"good"}') === undefined;
-  registry.instead = ({ url = '', headers }, response) => {
+  otherServer.intercept = (_, response) => void response.end('{"token":"good"}') === undefined;
+  registry.intercept = ({ url = '', headers }, response) => {
     if (headers.authorization === 'Bearer good') return false;
     if (url.startsWith('/token')) response.writeHead(302, { location: '/moved' });
     else if (url === '/moved' && headers.authorization !== undefined)

@@ -9,7 +9,7 @@ import { MockRegistry } from './mock-registry.js';
 
 export const world = createRealWorld({ host: 'test' });
 export const noProxies = { httpProxy: '', httpsProxy: '', noProxy: '' };
-export const layer = () => randomBytes(3_000_000);
+export const randomLayer = () => randomBytes(3_000_000);
 
 /**
  * The fixture of the pull tests: a mock registry, an empty image store, and a folder for hosts.toml files.

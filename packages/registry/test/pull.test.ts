@@ -7,11 +7,11 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import t from 'tap';
 import { createHttp, ImageStore } from '../src/index.js';
 import { digestOf, MockRegistry, manifestType } from './mock-registry.js';
-import { layer, noProxies, setUp, world } from './pull-support.js';
+import { randomLayer, noProxies, setUp, world } from './pull-support.js';
 
 t.test('an image is fetched once; later pulls only check whether the tag has moved', async (t) => {
   const { registry, store, pull, host } = await setUp(t);
-  const layers = [layer(), layer(), layer(), layer()];
+  const layers = [randomLayer(), randomLayer(), randomLayer(), randomLayer()];
   const manifest = registry.addImage('team/app', 'v1', layers, { config: { Cmd: ['x'] } });
   const image = await pull(`${host}/team/app:v1`);
   t.match(image, { name: `${host}/team/app:v1`, digest: manifest.digest, source: 'registry' });
@@ -21,11 +21,11 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
   registry.requests.length = 0;
   t.strictSame(await pull(`${host}/team/app:v1`), image);
   t.strictSame(registry.requests, ['HEAD /v2/team/app/manifests/v1']);
-  const moved = registry.addImage('team/app', 'v1', [...layers, layer()]);
-  t.equal((await pull(`${host}/team/app:v1`)).digest, moved.digest);
+  const updatedManifest = registry.addImage('team/app', 'v1', [...layers, randomLayer()]);
+  t.equal((await pull(`${host}/team/app:v1`)).digest, updatedManifest.digest);
   t.equal(registry.countRequests(/blobs/), 2, 'the new layer and the configuration');
-  t.match(await store.find(`${host}/team/app@${moved.digest}`), { digest: moved.digest });
-  t.equal(await store.find(`${host}/team/other@${moved.digest}`), undefined);
+  t.match(await store.find(`${host}/team/app@${updatedManifest.digest}`), { digest: updatedManifest.digest });
+  t.equal(await store.find(`${host}/team/other@${updatedManifest.digest}`), undefined);
   await t.rejects(pull(`${host}/team/app:v9`), {
     message: `failed to resolve reference "${host}/team/app:v9": ${host}/team/app:v9: not found`,
   });
@@ -33,10 +33,10 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
 
 t.test('an interrupted download resumes, also after the process was killed', async (t) => {
   const { registry, store, pull, host, directory } = await setUp(t);
-  const layerData = layer();
+  const layerData = randomLayer();
   registry.addImage('app', 'latest', [layerData]);
   let interruptionsLeft = 2;
-  registry.instead = ({ url, headers }, response) => {
+  registry.intercept = ({ url, headers }, response) => {
     if (!url?.endsWith(digestOf(layerData)) || interruptionsLeft === 0) return false;
     interruptionsLeft -= 1;
     const rangeStart = Number(/\d+/.exec(headers.range ?? '0')?.[0]);
@@ -60,7 +60,7 @@ t.test('an interrupted download resumes, also after the process was killed', asy
   // A server that ignores Range and always sends the whole blob.
   rmSync(store.blobPath(digestOf(layerData)));
   writeFileSync(partial, layerData.subarray(0, 1_000_000));
-  registry.instead = ({ headers }) => {
+  registry.intercept = ({ headers }) => {
     delete headers.range;
     return false;
   };
@@ -70,7 +70,7 @@ t.test('an interrupted download resumes, also after the process was killed', asy
 
 t.test('data with a wrong digest are refused and deleted', async (t) => {
   const { registry, pull, host, directory } = await setUp(t);
-  const layerData = layer();
+  const layerData = randomLayer();
   registry.addImage('app', 'latest', [layerData]);
   registry.blobs.set(digestOf(layerData), randomBytes(layerData.length));
   await t.rejects(pull(`${host}/app`), { code: 'invalid', message: /damaged/ });
@@ -83,9 +83,9 @@ t.test('data with a wrong digest are refused and deleted', async (t) => {
 
 t.test('several processes fetch a blob only once', async (t) => {
   const { registry, pull, host, store } = await setUp(t);
-  const shared = layer();
-  registry.addImage('a', 'latest', [shared, layer()]);
-  registry.addImage('b', 'latest', [shared, layer()]);
+  const shared = randomLayer();
+  registry.addImage('a', 'latest', [shared, randomLayer()]);
+  registry.addImage('b', 'latest', [shared, randomLayer()]);
   const stores = [1, 2, 3].map(() => new ImageStore(world, store.directory));
   await Promise.all(stores.flatMap((store) => [pull(`${host}/a`, { store }), pull(`${host}/b`, { store })]));
   t.equal(registry.countRequests(/GET .*blobs/), 4, 'three layers and one configuration');
@@ -116,8 +116,8 @@ t.test('a process with a skewed clock recognizes running and finished pulls', as
     await skewedStore.collectGarbage();
     t.ok(await store.hasBlob(digest));
   });
-  const killed = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
-  writeFileSync(join(directory, 'images/pulls/killed.json'), JSON.stringify(killed));
+  const killedPullRecord = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
+  writeFileSync(join(directory, 'images/pulls/killed.json'), JSON.stringify(killedPullRecord));
   t.strictSame(await store.pulls(), []);
   await store.collectGarbage();
   t.strictSame(
@@ -200,7 +200,7 @@ t.test('the client waits for Retry-After, and errors explain rate limits', async
   const { registry, pull, host } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
   let rateLimitHeaders: Record<string, string>[] = [{ 'retry-after': '0' }, {}, { 'retry-after': '0' }];
-  registry.instead = (_, response) => {
+  registry.intercept = (_, response) => {
     const headers = rateLimitHeaders.shift();
     if (headers !== undefined) response.writeHead(429, headers).end();
     return headers !== undefined;
@@ -268,10 +268,10 @@ t.test('a mirror that is not a web server is tried once for each pull, and named
 });
 
 t.test('hosts.toml can add a private CA, and a server without TLS gets a clear error', async (t) => {
-  const options = { nowMs: Date.now(), days: 1, serialNumber: randomBytes(8) };
-  const authority = await createAuthority('authority', options);
+  const validity = { nowMs: Date.now(), days: 1, serialNumber: randomBytes(8) };
+  const authority = await createAuthority('authority', validity);
   const subject = { commonName: 'registry', organizations: [], hosts: ['127.0.0.1'] };
-  const { certPem: cert, keyPem: key } = await issueCertificate(authority, subject, options);
+  const { certPem: cert, keyPem: key } = await issueCertificate(authority, subject, validity);
   const { registry, pull, writeHostsToml, host, directory } = await setUp(t, { cert, key });
   registry.addImage('app', 'latest', [randomBytes(10)]);
   await t.rejects(pull(`${host}/app`), /certificate is not trusted .*hosts\.toml: ca = /);
@@ -282,8 +282,8 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
   t.teardown(() => storage.close());
   const layerData = randomBytes(10);
   registry.addImage('app', 'stored', [layerData]);
-  storage.instead = (_, response) => void response.end(layerData) === undefined;
-  registry.instead = ({ url }, response) => {
+  storage.intercept = (_, response) => void response.end(layerData) === undefined;
+  registry.intercept = ({ url }, response) => {
     if (url?.endsWith(digestOf(layerData)) !== true) return false;
     response.writeHead(307, { location: `https://${storage.host}/signed` }).end();
     return true;
@@ -311,7 +311,7 @@ t.test('a server that accepts connections but never responds does not block a pu
 
 t.test('all connections go through the egress socket', async (t) => {
   const { registry, pull, writeHostsToml, directory } = await setUp(t);
-  registry.addImage('app', 'latest', [layer()]);
+  registry.addImage('app', 'latest', [randomLayer()]);
   const connectTargets: (string | undefined)[] = [];
   const gateway = createServer().on('connect', ({ url }, socket) => {
     connectTargets.push(url);
@@ -341,7 +341,7 @@ t.test('config.json has credentials for all pulls; errors show the path as the u
   const { directory, registry, pull, writeHostsToml, host } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(100)]);
   const auth = Buffer.from('me:secret').toString('base64');
-  registry.instead = ({ headers }, response) => {
+  registry.intercept = ({ headers }, response) => {
     if (headers.authorization === `Basic ${auth}`) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;

@@ -1,7 +1,7 @@
 import {
   dialWire,
   FailoverSteps,
-  type MayChange,
+  type MaybeLive,
   type Message,
   noBytes,
   type WireContext,
@@ -48,10 +48,10 @@ const firstAttemptTimeoutMs = 1_500;
 
 export interface StoreClientOptions {
   /** Addresses of all members. The client learns the members' names from their responses. */
-  readonly addresses: MayChange<readonly Address[]>;
+  readonly addresses: MaybeLive<readonly Address[]>;
   readonly tls: TlsMaterial;
   /** Called when a member closes its connection, or announces that it is shutting down. */
-  readonly memberLost?: (() => void) | undefined;
+  readonly onMemberLost?: (() => void) | undefined;
 }
 
 /**
@@ -76,7 +76,7 @@ class StoreClient implements Store {
 
   constructor(context: WireContext, options: StoreClientOptions) {
     this.#context = context;
-    this.#failoverSteps = new FailoverSteps(context.telemetry, 'etcd-raft', { isUrgent: false });
+    this.#failoverSteps = new FailoverSteps(context.telemetry, 'etcd-raft', { failsOverImmediately: false });
     this.#members = new Members(context.world, options.addresses, (address) =>
       dialWire(context, {
         addresses: [address],
@@ -84,9 +84,9 @@ class StoreClient implements Store {
         to: `${address.host}:${address.port}`,
         describe: describeStoreMessage,
         reveal: revealStoreMessage,
-        lost: (server, lossReason) => {
-          this.#failoverSteps.lost(server, lossReason);
-          if (lossReason !== 'silent') options.memberLost?.();
+        onLost: (server, lossReason) => {
+          this.#failoverSteps.recordLoss(server, lossReason);
+          if (lossReason !== 'silent') options.onMemberLost?.();
         },
       }),
     );
@@ -122,7 +122,7 @@ class StoreClient implements Store {
       onFailure: (error) => {
         if (member !== undefined) this.#members.recordFailure(member, error, Number.POSITIVE_INFINITY);
       },
-      over: () => this.#watches.delete(watch),
+      onClose: () => this.#watches.delete(watch),
       signal: options?.signal,
     });
     if (this.#closed) watch.close();

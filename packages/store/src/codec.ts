@@ -28,8 +28,8 @@ export const txnDepthMax = 16;
 const compareTargets = ['version', 'createRevision', 'modRevision', 'lease', 'value'] as const;
 const compareResults = ['equal', 'notEqual', 'greater', 'less'] as const;
 
-function enumValue<T>(options: readonly T[], index: number): T {
-  const found = options[index];
+function enumValue<T>(enumValues: readonly T[], index: number): T {
+  const found = enumValues[index];
   if (found === undefined) throw new BytesError(`no such choice: ${index}`);
   return found;
 }

@@ -1,4 +1,4 @@
-import { currentValueOf, type MayChange, onChange, type WireClient, type WireError } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, onChange, type WireClient, type WireError } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { storeError } from './errors.js';
@@ -68,7 +68,7 @@ export class Member {
   }
 
   /** Whether `leader`, as reported by another member, names this member. Undefined if not known yet. */
-  is(leader: string): boolean | undefined {
+  hasName(leader: string): boolean | undefined {
     if (this.connected || this.#name !== undefined) return this.#name === leader;
     const { host, port } = this.address;
     return host === leader || `${host}:${port}` === leader ? true : undefined;
@@ -122,7 +122,7 @@ export class Members {
   #members: readonly Member[];
   #homeIndex: number;
   /** The leader's name, as another member reported it. */
-  #leader: string | undefined;
+  #leaderName: string | undefined;
   /**
    * Whether the member that named the leader forwards requests to it. If so, the home member is used until
    * the leader is connected.
@@ -134,10 +134,10 @@ export class Members {
 
   constructor(
     world: MembersWorld,
-    listed: MayChange<readonly Address[]>,
+    configuredAddresses: MaybeLive<readonly Address[]>,
     dial: (address: Address) => WireClient,
   ) {
-    const addresses = currentValueOf(listed);
+    const addresses = currentValueOf(configuredAddresses);
     if (addresses.length === 0)
       throw storeError('invalidArgument', { detail: 'no members of the store are configured' });
     this.#world = world;
@@ -145,7 +145,7 @@ export class Members {
     this.#homeIndex = world.random.int(addresses.length);
     this.#memberAt(this.#homeIndex).dial();
     this.#dial = dial;
-    this.#stopFollowing = onChange(listed, (later) => this.#replace(later));
+    this.#stopFollowing = onChange(configuredAddresses, (newAddresses) => this.#replace(newAddresses));
   }
 
   /**
@@ -170,9 +170,9 @@ export class Members {
    * connection yet; then call reach().
    */
   pickForRequest(nowMs: number): Member | undefined {
-    const leader = this.#leader;
+    const leader = this.#leaderName;
     if (leader === undefined) return this.#usableHome();
-    const leaderMember = this.#members.find((member) => member.is(leader) === true);
+    const leaderMember = this.#members.find((member) => member.hasName(leader) === true);
     if (leaderMember !== undefined && isUsable(leaderMember)) return leaderMember;
     if (!this.#isForwarding) return undefined;
     const leaderChoice = this.#chooseLeader(nowMs);
@@ -215,12 +215,12 @@ export class Members {
     // The member is overloaded, or this client read too slowly. Another member would not help.
     if (error.code === 'resourceExhausted' || (error.code === 'deadlineExceeded' && isUsable(member))) return;
     const { leader, store } = error.details;
-    if (typeof leader === 'string' && leader !== '' && member.is(leader) !== true) {
-      this.#leader = leader;
+    if (typeof leader === 'string' && leader !== '' && member.hasName(leader) !== true) {
+      this.#leaderName = leader;
       this.#isForwarding = false;
       return;
     }
-    if (this.#leader !== undefined && member.is(this.#leader) === true) this.#leader = undefined;
+    if (this.#leaderName !== undefined && member.hasName(this.#leaderName) === true) this.#leaderName = undefined;
     if (this.#memberAt(this.#homeIndex) !== member) return;
     const responds = store !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
@@ -234,11 +234,11 @@ export class Members {
   /** Learns the leader's name from the response of a member that forwarded the request to the leader. */
   recordResponse(member: Member, head: unknown): void {
     const { leader } = propertiesOf(head);
-    if (typeof leader !== 'string' || leader === '' || leader === this.#leader) return;
+    if (typeof leader !== 'string' || leader === '' || leader === this.#leaderName) return;
     const unreachableLeader = this.#unreachable;
     if (unreachableLeader?.leader === leader && this.#world.clock.monotonicMs() < unreachableLeader.untilMs) return;
-    if (member.is(leader) === true) return;
-    this.#leader = leader;
+    if (member.hasName(leader) === true) return;
+    this.#leaderName = leader;
     this.#isForwarding = true;
   }
 
@@ -293,18 +293,18 @@ export class Members {
    * member that may be the leader.
    */
   #chooseLeader(nowMs: number): Member | 'wait' | undefined {
-    const leader = this.#leader;
+    const leader = this.#leaderName;
     if (leader === undefined) return undefined;
-    const leaderMember = this.#members.find((member) => member.is(leader) === true);
+    const leaderMember = this.#members.find((member) => member.hasName(leader) === true);
     const candidates =
-      leaderMember === undefined ? this.#members.filter((member) => member.is(leader) === undefined) : [leaderMember];
+      leaderMember === undefined ? this.#members.filter((member) => member.hasName(leader) === undefined) : [leaderMember];
     for (const member of candidates) {
       if (isUsable(member)) return member;
       if (this.#keepConnecting(member, nowMs)) return 'wait';
     }
     // The leader is gone, or no configured member has its name. The other members will report the new leader.
     this.#unreachable = { leader, untilMs: nowMs + avoidLeaderMs };
-    this.#leader = undefined;
+    this.#leaderName = undefined;
     return undefined;
   }
 

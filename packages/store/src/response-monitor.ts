@@ -14,8 +14,8 @@ export class ResponseMonitor {
    * peer, to this or another request.
    */
   isUnresponsive(nowMs: number, longerThanMs: number): boolean {
-    const [oldest] = this.#pending;
-    return oldest !== undefined && nowMs - Math.max(oldest.sinceMs, this.#respondedAtMs) > longerThanMs;
+    const [oldestRequest] = this.#pending;
+    return oldestRequest !== undefined && nowMs - Math.max(oldestRequest.sinceMs, this.#respondedAtMs) > longerThanMs;
   }
 
   /**

@@ -13,7 +13,7 @@ import {
 } from './codec.js';
 import { decodeLeaseGrant, decodeLeaseGrantResponse, decodeLeaseId } from './lease-codec.js';
 
-const objectKey = /^\/registry\/([^/]+)\/([^/]+)\//;
+const objectKeyPattern = /^\/registry\/([^/]+)\/([^/]+)\//;
 /** Only the first items of a list are decoded. */
 const itemsMax = 10;
 const decoder = new TextDecoder();
@@ -89,7 +89,7 @@ function readable(part: unknown): unknown {
 }
 
 function storedObject(key: string, value: Uint8Array): unknown {
-  const [, group, resource] = objectKey.exec(key) ?? [];
+  const [, group, resource] = objectKeyPattern.exec(key) ?? [];
   if (group === undefined || resource === undefined) return hiddenPlaceholder;
   return decodeForDisplay(value, (object) =>
     withoutSecrets({ group: group === 'core' ? '' : group, resource }, object),

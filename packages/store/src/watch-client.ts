@@ -16,7 +16,7 @@ export interface WatchSource {
   /** Called when the stream fails, so that the client can switch to another member. */
   onFailure(error: WireError): void;
   /** Called when the watch closes. */
-  over(): void;
+  onClose(): void;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -59,7 +59,7 @@ export class ResumingWatch implements StoreWatch {
     if (this.#closed) return;
     this.#closed = true;
     this.#stream?.fail(closedError());
-    this.#source.over();
+    this.#source.onClose();
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<WatchResponse> {

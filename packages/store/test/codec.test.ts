@@ -21,8 +21,8 @@ t.test('positive and negative integers are decoded; invalid ones are refused', a
     else t.throws(() => new ByteWriter().uint(number), RangeError);
   }
   t.throws(() => new ByteWriter().uint(Number.NaN), RangeError);
-  const large = new ByteWriter().bigUint(2n ** 60n).finish();
-  t.throws(() => new ByteReader(large).int(), BytesError);
+  const oversizedInteger = new ByteWriter().bigUint(2n ** 60n).finish();
+  t.throws(() => new ByteReader(oversizedInteger).int(), BytesError);
 });
 
 t.test('a compare with a negative number survives encoding', async (t) => {

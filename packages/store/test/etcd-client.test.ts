@@ -55,8 +55,8 @@ t.test('written values can be read at any revision, with their versions', async 
   t.equal(secondPut.header.revision, firstPut.header.revision + 1);
   t.match(firstPut.header.clusterId, /^[0-9a-f]{16}$/);
   const range = { key: toBytes('/a/'), rangeEnd: prefixEnd(toBytes('/a/')) };
-  const now = await store.range({ ...range, limit: 1 });
-  t.match([now.count, now.more, toText(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
+  const currentRange = await store.range({ ...range, limit: 1 });
+  t.match([currentRange.count, currentRange.more, toText(currentRange.kvs[0]?.value), currentRange.kvs[0]?.version], [2, true, 'two', 2]);
   const earlierRange = await store.range({ ...range, revision: firstPut.header.revision });
   t.strictSame(
     earlierRange.kvs.map((kv) => toText(kv.value)),
@@ -88,9 +88,9 @@ t.test('a transaction compares, returns a result for each operation, and may be 
     failure: [],
   });
   t.equal(response.succeeded, true);
-  const [range, nested, deleteResult] = response.responses;
+  const [range, nestedResult, deleteResult] = response.responses;
   t.equal(range?.type === 'range' && toText(range.kvs[0]?.value), 'v1');
-  const nestedPut = nested?.type === 'txn' ? nested.responses[0] : undefined;
+  const nestedPut = nestedResult?.type === 'txn' ? nestedResult.responses[0] : undefined;
   t.equal(nestedPut?.type === 'put' && toText(nestedPut.prevKv?.value), 'v1');
   t.equal(deleteResult?.type === 'deleteRange' && deleteResult.deleted, 0);
 });
@@ -142,8 +142,8 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const watch = watchPrefix('/w/', header.revision);
   const responses = watch[Symbol.asyncIterator]();
   t.strictSame(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
-  const live = watchPrefix('/w/')[Symbol.asyncIterator]();
-  t.equal((await nextResponse(live)).header.revision, header.revision, 'the first response has the current revision');
+  const liveResponses = watchPrefix('/w/')[Symbol.asyncIterator]();
+  t.equal((await nextResponse(liveResponses)).header.revision, header.revision, 'the first response has the current revision');
   await store.txn({
     compare: [],
     success: [
@@ -153,7 +153,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
     failure: [],
   });
   const revision = header.revision + 1;
-  for (const iterator of [responses, live]) {
+  for (const iterator of [responses, liveResponses]) {
     const response = await nextEvents(iterator);
     t.strictSame(describeEvents(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
     t.equal(toText(response.events.find((event) => event.type === 'delete')?.prevKv?.value), 'a');
@@ -164,7 +164,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const progress = await nextResponse(responses);
   t.strictSame([progress.events, progress.header.revision], [[], revision + 1]);
   await responses.return?.();
-  await live.return?.();
+  await liveResponses.return?.();
 });
 
 t.test('a watch from a compacted revision gets an error', async (t) => {

@@ -39,7 +39,7 @@ skipFileIf(missingPrograms('etcd'));
 
 t.before(async () => {
   const directory = t.testdir();
-  etcd = await startEtcd({ members: 3, tls: await issueTlsFiles(`${directory}/pki`, 'etcd') });
+  etcd = await startEtcd({ memberCount: 3, tls: await issueTlsFiles(`${directory}/pki`, 'etcd') });
   const tls = await loadTls(world, await issueTlsFiles(`${directory}/pki`, 'apiserver'));
   store = connect({ endpoints: etcd.endpoints, tls });
   const untrusted = await loadTls(world, await issueTlsFiles(`${directory}/other`, 'stranger'));
@@ -47,7 +47,7 @@ t.before(async () => {
   untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: { ...untrusted, caPem: tls.caPem } }));
 });
 t.teardown(async () => {
-  await Promise.all(stores.map((opened) => opened.close()));
+  await Promise.all(stores.map((client) => client.close()));
   await etcd.stop();
 });
 
@@ -68,7 +68,7 @@ async function put(key: string, value: string): Promise<void> {
   }
 }
 
-async function leaderOf(cluster: EtcdCluster): Promise<EtcdMember> {
+async function findLeader(cluster: EtcdCluster): Promise<EtcdMember> {
   const { leader } = await store.status();
   for (const member of cluster.members) {
     const memberClient = connect({ endpoints: [member.clientAddress], tls: await issueClientTls() });
@@ -117,7 +117,7 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
       }
     }
   })();
-  const leader = await leaderOf(etcd);
+  const leader = await findLeader(etcd);
   await leader.kill();
   const targetWriteCount = written + 20;
   while (written < targetWriteCount) await world.timers.sleep(20);
@@ -146,11 +146,11 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
 });
 
 t.test('a server is refused if its certificate has another name', async (sub) => {
-  const misnamed = await startEtcd({
+  const misnamedServer = await startEtcd({
     tls: await issueTlsFiles(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']),
   });
-  sub.teardown(() => misnamed.stop());
-  const client = connect({ endpoints: misnamed.endpoints, tls: await issueClientTls() });
+  sub.teardown(() => misnamedServer.stop());
+  const client = connect({ endpoints: misnamedServer.endpoints, tls: await issueClientTls() });
   await sub.rejects(client.range({ key: toBytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });
@@ -204,12 +204,12 @@ t.test('a client fails over from a member that hangs, and its watches continue e
   await withPausedMember(async () => {
     const operation = { type: 'put', key: toBytes('/h/2'), value: toBytes('x') } as const;
     const write = () => store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 2_400 });
-    const lost = write().catch((error: unknown) => error);
+    const unansweredWrite = write().catch((error: unknown) => error);
     await world.timers.sleep(2_050);
     await write();
     // The write that got no response may have been executed too, so there is one event or two.
     t.strictSame(new Set(await nextKeys()), new Set(['/h/2']));
-    t.match(await lost, { code: 'timeout', mayHaveExecuted: true });
+    t.match(await unansweredWrite, { code: 'timeout', mayHaveExecuted: true });
   });
   watch.close();
 });

@@ -24,16 +24,16 @@ export interface EtcdCluster {
 }
 
 export interface EtcdClusterOptions {
-  readonly members?: number;
+  readonly memberCount?: number;
   /** Requires clients to present a certificate of this CA. */
   readonly tls?: { readonly caFile: string; readonly certFile: string; readonly keyFile: string };
 }
 
 /** Starts Debian's etcd (package etcd-server) on loopback, without syncing to disk. */
-export async function startEtcd({ members = 1, tls }: EtcdClusterOptions = {}): Promise<EtcdCluster> {
+export async function startEtcd({ memberCount = 1, tls }: EtcdClusterOptions = {}): Promise<EtcdCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'etcd-'));
-  const ports = await findFreePorts(2 * members);
-  const peers = ports.slice(members).map((port) => `http://127.0.0.1:${port}`);
+  const ports = await findFreePorts(2 * memberCount);
+  const peers = ports.slice(memberCount).map((port) => `http://127.0.0.1:${port}`);
   const initialCluster = peers.map((url, index) => `m${index}=${url}`).join(',');
   const security =
     tls === undefined
@@ -44,7 +44,7 @@ export async function startEtcd({ members = 1, tls }: EtcdClusterOptions = {}): 
           ['--trusted-ca-file', tls.caFile],
           ['--client-cert-auth=true'],
         ];
-  const started = ports.slice(0, members).map((port, index) => {
+  const started = ports.slice(0, memberCount).map((port, index) => {
     const clientUrl = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
     const peerUrl = peers[index] ?? '';
     const args = [
@@ -93,7 +93,7 @@ class Member implements EtcdMember {
     });
     this.#child = child;
     this.#exited = new Promise((resolve) => child.on('close', () => resolve()));
-    let log = '';
+    let stderrText = '';
     await new Promise<void>((resolve, reject) => {
       const rejectMissingEtcd = (cause?: Error) =>
         reject(
@@ -101,12 +101,12 @@ class Member implements EtcdMember {
         );
       child.on('error', rejectMissingEtcd);
       child.stderr.on('data', (data: Buffer) => {
-        if (log.length < 100_000) log += data.toString();
-        if (/ready to serve client requests|serving client (traffic|requests)/.test(log)) resolve();
+        if (stderrText.length < 100_000) stderrText += data.toString();
+        if (/ready to serve client requests|serving client (traffic|requests)/.test(stderrText)) resolve();
       });
       child.on('close', (code) => {
         if (code === 127) rejectMissingEtcd();
-        else reject(new Error(`etcd ended with ${code}:\n${log}`));
+        else reject(new Error(`etcd ended with ${code}:\n${stderrText}`));
       });
     });
   }

@@ -39,13 +39,13 @@ function reply(revision: number, fields: Partial<EtcdResponse> = {}): EtcdRespon
   };
 }
 
-function kv(key: string, modRevision: number, version = 1): KeyValue {
+function keyValue(key: string, modRevision: number, version = 1): KeyValue {
   return { key: toBytes(key), value: toBytes(''), createRevision: 1, modRevision, version, lease: 0n };
 }
 
 const put = (key: string, revision: number, version = 1) => ({
   type: 'put' as const,
-  kv: kv(key, revision, version),
+  kv: keyValue(key, revision, version),
   prevKv: undefined,
 });
 const deleteEvent = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
@@ -67,11 +67,11 @@ const defaultServer: FakeServer = {
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
 function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], server: FakeServer = defaultServer) {
   const sent: unknown[] = [];
-  let opened = 0;
+  let streamCount = 0;
   const watch: EtcdWatch = new EtcdWatch(world, request, {
     open: async () => {
-      const script = scripts[opened];
-      opened += 1;
+      const script = scripts[streamCount];
+      streamCount += 1;
       let cancel: (error: Error) => void = () => undefined;
       const cancellation = new Promise<never>((_, reject) => {
         cancel = reject;
@@ -92,7 +92,7 @@ function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], 
       return { stream, progress: new ProgressCheck({ version, range: server.range }, request) };
     },
     onFailure: () => undefined,
-    over: () => undefined,
+    onClose: () => undefined,
     signal: undefined,
   });
   return { watch, sent, responses: watch[Symbol.asyncIterator]() };
@@ -172,7 +172,7 @@ t.test('an early progress request is sent once, after the server has created the
  * Fakes an old etcd, whose progress notifications can overtake events. It serves range requests from
  * `changes`, a history of puts and deletions.
  */
-function oldServerWith(
+function createOldServer(
   changes: readonly (readonly [revision: number, key: string, alive: boolean])[],
 ): FakeServer {
   return {
@@ -182,7 +182,7 @@ function oldServerWith(
       const keys = new Map<string, KeyValue>();
       for (const [changeRevision, key, isPut] of changes) {
         if (changeRevision > revision || !inRange(toBytes(key), request)) continue;
-        if (isPut) keys.set(key, kv(key, changeRevision));
+        if (isPut) keys.set(key, keyValue(key, changeRevision));
         else keys.delete(key);
       }
       const kvs = [...keys.values()].filter(({ modRevision }) => modRevision >= minModRevision);
@@ -197,7 +197,7 @@ function oldServerWith(
 }
 
 t.test('a progress notification from an old etcd is ignored if it overtakes events', async (t) => {
-  const oldServer = oldServerWith([
+  const oldServer = createOldServer([
     [2, '/a', true],
     [5, '/b', true],
     [6, '/other', true],
@@ -282,10 +282,10 @@ t.test('a paged read uses a single revision, and starts over if that revision is
   const readRange = async (request: RangeRequest): Promise<RangeResponse> => {
     requests.push(request);
     if (requests.length === failingRequestNumber) throw storeError('compacted');
-    const inside = keys.filter((key) => inRange(key, request)).sort(compareKeys);
-    const kvs = inside.slice(0, request.limit).map((key) => kv(toText(key), request.revision ?? revision));
+    const keysInRange = keys.filter((key) => inRange(key, request)).sort(compareKeys);
+    const kvs = keysInRange.slice(0, request.limit).map((key) => keyValue(toText(key), request.revision ?? revision));
     revision += 1;
-    return { header: headerAt(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
+    return { header: headerAt(revision - 1), kvs, more: keysInRange.length > kvs.length, count: keysInRange.length };
   };
   const range = { key: toBytes('/k/'), rangeEnd: prefixEnd(toBytes('/k/')) };
   const whole = await readInPages(range, readRange);

@@ -1,4 +1,4 @@
-import { int, many, message, ProtobufError } from '@kubelab/wire/protobuf';
+import { int, messageList, message, ProtobufError } from '@kubelab/wire/protobuf';
 import t from 'tap';
 import * as m from '../src/etcd/messages.js';
 
@@ -111,8 +111,8 @@ t.test('64-bit numbers at the limits keep their value', async (t) => {
 });
 
 t.test('numbers above 2^53: revisions are clamped to a safe integer, ids stay exact', async (t) => {
-  const largest = 'ff ff ff ff ff ff ff ff 7f';
-  t.equal(m.compactionRequest.decode(fromHex(`08 ${largest}`)).revision, Number.MAX_SAFE_INTEGER);
+  const int64MaxHex = 'ff ff ff ff ff ff ff ff 7f';
+  t.equal(m.compactionRequest.decode(fromHex(`08 ${int64MaxHex}`)).revision, Number.MAX_SAFE_INTEGER);
   t.equal(
     m.compactionRequest.decode(fromHex('08 80 80 80 80 80 80 80 80 80 01')).revision,
     Number.MIN_SAFE_INTEGER,
@@ -168,20 +168,20 @@ t.test('invalid bytes are refused: incomplete, with wrong lengths, nested too de
   t.throws(() => m.rangeRequest.decode(fromHex('28 07')), /^etcdserver: invalid sort option$/);
   t.throws(() => m.alarmRequest.decode(fromHex('08 07')), ProtobufError, 'an unknown alarm action');
   t.throws(() => m.rangeRequest.decode(fromHex(`18 ${'ff'.repeat(11)}01`)), ProtobufError, '77 bits');
-  let nested = Buffer.alloc(0);
+  let nestedTxn = Buffer.alloc(0);
   for (let depth = 0; depth < 200; depth += 1) {
-    const op = Buffer.concat([fromHex('22'), lengthOf(nested), nested]);
-    nested = Buffer.concat([fromHex('12'), lengthOf(op), op]);
+    const op = Buffer.concat([fromHex('22'), lengthVarint(nestedTxn), nestedTxn]);
+    nestedTxn = Buffer.concat([fromHex('12'), lengthVarint(op), op]);
   }
-  t.throws(() => m.txnRequest.decode(nested), /nested deeper/);
+  t.throws(() => m.txnRequest.decode(nestedTxn), /nested deeper/);
 });
 
-function lengthOf({ length }: Buffer): Buffer {
+function lengthVarint({ length }: Buffer): Buffer {
   return length < 128 ? Buffer.from([length]) : Buffer.from([(length % 128) | 128, length >> 7]);
 }
 
 t.test('long lists keep their order', async (t) => {
-  const listCodec = message({ items: many(1, () => message({ n: int(1) })) });
+  const listCodec = message({ items: messageList(1, () => message({ n: int(1) })) });
   const items = Array.from({ length: 5_000 }, (_, n) => ({ n }));
   t.strictSame(listCodec.decode(listCodec.encode({ items })), { items });
 });

@@ -1,5 +1,5 @@
 import { silentTelemetry } from '@kubelab/telemetry';
-import { LiveValue, createLinks, type MayChange, serveWire, type WireService } from '@kubelab/wire';
+import { LiveValue, createLinks, type MaybeLive, serveWire, type WireService } from '@kubelab/wire';
 import { type Address, createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import {
@@ -90,7 +90,7 @@ class FakeCluster {
     };
   }
 
-  connectClient(name: string, addresses: MayChange<readonly Address[]> = addressesOf(hosts)): Store {
+  connectClient(name: string, addresses: MaybeLive<readonly Address[]> = addressesOf(hosts)): Store {
     const world = this.simulation.world(name);
     const network = {
       listen: world.network.listen,
@@ -252,9 +252,9 @@ t.test('a client and its watch fail over when their member is removed from the a
     const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();
     cluster.leader = 'a';
-    const inFlight = store.txn(writeRequest);
+    const inFlightWrite = store.txn(writeRequest);
     addresses.set(addressesOf(['c']));
-    await Promise.all([inFlight, watch.next()]);
+    await Promise.all([inFlightWrite, watch.next()]);
     cluster.leader = 'c';
     await store.txn(writeRequest);
     t.strictSame(cluster.servedBy, ['a', 'a', 'c', 'c']);
@@ -271,10 +271,10 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
       const [initialMember = ''] = cluster.servedBy;
       if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       cluster.blockLink(initialMember, 'client');
-      const lost = store.txn(writeRequest).catch((error: unknown) => error);
+      const inFlightWrite = store.txn(writeRequest).catch((error: unknown) => error);
       t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is retried on another member');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
-      const error = await lost;
+      const error = await inFlightWrite;
       t.ok(
         error instanceof StoreError && error.mayHaveExecuted,
         'the write in flight may have been executed',

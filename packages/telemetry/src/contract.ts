@@ -122,7 +122,7 @@ export interface MessageCollector {
   /** The latest records, oldest first; at most `messagesMax` (4,096 by default) and 2 MiB. */
   recent(): MessageRecord[];
   /** Like recent(), with the period that the records cover. */
-  log(): MessageLog;
+  readLog(): MessageLog;
   /** Compresses the stored records to save memory. They remain readable. */
   pack(packRecords: PackRecords): void;
   /**
@@ -215,9 +215,9 @@ export interface Tracer {
 
 /**
  * Compresses records and returns a function that restores them, without their undefined properties. That
- * function may return an empty array if no record contains the text `mention`.
+ * function may return an empty array if no record contains the text `searchText`.
  */
-export type PackRecords = <T>(records: readonly T[]) => (mention: string) => T[];
+export type PackRecords = <T>(records: readonly T[]) => (searchText: string) => T[];
 
 export interface Telemetry {
   /** This component's metrics, served at /metrics by packages/component. */

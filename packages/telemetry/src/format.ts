@@ -2,7 +2,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { printable } from './printable.js';
 
 const standardFields = new Set(['level', 'time', 'component', 'instance', 'traceId', 'msg', 'error']);
-const marks: Readonly<Record<string, { readonly mark: string; readonly colour: number }>> = {
+const levelStyles: Readonly<Record<string, { readonly mark: string; readonly colour: number }>> = {
   debug: { mark: 'D', colour: 90 },
   info: { mark: 'I', colour: 32 },
   warn: { mark: 'W', colour: 33 },
@@ -19,7 +19,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
   if (fields === undefined) return printable(line.trimEnd());
   const paint = (colour: number, text: string) =>
     options.colour ? `\u001b[${colour}m${text}\u001b[0m` : text;
-  const { mark, colour } = marks[String(fields.level)] ?? { mark: '?', colour: 0 };
+  const { mark, colour } = levelStyles[String(fields.level)] ?? { mark: '?', colour: 0 };
   const time = String(fields.time).slice(11, 23);
   const extraFields = Object.entries(fields)
     .filter(([name]) => !standardFields.has(name))
@@ -41,8 +41,8 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
 function parse(line: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(line);
-    const isLog = typeof value === 'object' && value !== null && 'instance' in value && 'level' in value;
-    return isLog ? { ...value } : undefined;
+    const isLogRecord = typeof value === 'object' && value !== null && 'instance' in value && 'level' in value;
+    return isLogRecord ? { ...value } : undefined;
   } catch {
     return undefined; // Not JSON: another program wrote to the same output.
   }

@@ -3,9 +3,9 @@ export { formatLogLine } from './format.js';
 export { type Journal, type Lane, lanes } from './journal.js';
 export { logFileMiB } from './log-file.adapter.js';
 export { createMessageCollector } from './message-collector.js';
-export { matchesComponent, isOfKind } from './message-selection.js';
+export { matchesComponent, matchesKind } from './message-selection.js';
 export { type Counter, type Distribution, type Histogram, Metrics, type MetricValues } from './metrics.js';
-export { type OtlpPost, otlpClient } from './otlp-client.adapter.js';
+export { type OtlpPost, createOtlpClient } from './otlp-client.adapter.js';
 export { exportSpans } from './otlp-exporter.adapter.js';
 export { type ExportSettings, readExportSettings } from './otlp-settings.js';
 export { printable } from './printable.js';
@@ -23,5 +23,5 @@ export {
   sampledTraceparent,
   traceIdOf,
 } from './trace-context.js';
-export { joinTrace, type TraceNode } from './trace-tree.js';
+export { buildTraceTree, type TraceNode } from './trace-tree.js';
 export { createTracer } from './tracer.js';

@@ -52,7 +52,7 @@ export interface JournalBatch {
  */
 export interface Journal {
   /** False if no history service reads the journal, as in `startCluster()`. Then add() does nothing. */
-  readonly isKept: boolean;
+  readonly isEnabled: boolean;
   /**
    * The component's start time. It identifies the run, because line numbers start over after each restart.
    */
@@ -77,19 +77,19 @@ interface Entry {
   readonly timeMs: number;
 }
 
-export function createJournal(clock: Pick<Clock, 'nowMs'>, isKept: boolean): Journal {
+export function createJournal(clock: Pick<Clock, 'nowMs'>, isEnabled: boolean): Journal {
   const queues = new Map(lanes.map((lane) => [lane, new LaneQueue(laneBytesMax[lane])]));
   const readers = new Set<(event: Lane | 'flush') => void>();
   const notify = (event: Lane | 'flush') => {
     for (const reader of readers) reader(event);
   };
   const addLazy = (lane: Lane, line: Entry['line'], bytes: number) => {
-    if (!isKept) return;
+    if (!isEnabled) return;
     queues.get(lane)?.add({ line, bytes: bytes + entryOverheadBytes, timeMs: clock.nowMs() });
     notify(lane);
   };
   return {
-    isKept,
+    isEnabled,
     run: clock.nowMs(),
     add: (lane, line) => addLazy(lane, line, line.length),
     addLazy,

@@ -1,7 +1,7 @@
 import type { Clock } from '@kubelab/world';
 import type { MessageCollector, MessageListener, MessageRecord, ReadContent } from './contract.js';
 import { RecentRecords } from './recent-records.js';
-import { isLong, shortText } from './short-text.js';
+import { isTooLong, shortText } from './short-text.js';
 
 export const messagesMaxDefault = 4_096;
 const bytesMax = 2 * 2 ** 20;
@@ -17,7 +17,7 @@ export function createMessageCollector(
   clock: Pick<Clock, 'nowMs'>,
   options: { readonly messagesMax?: number } = {},
 ): MessageCollector {
-  const latest = new RecentRecords<MessageRecord>({
+  const recentMessages = new RecentRecords<MessageRecord>({
     countMax: options.messagesMax ?? messagesMaxDefault,
     bytesMax,
   });
@@ -29,7 +29,7 @@ export function createMessageCollector(
     listeners.delete(listener);
     contentListeners.delete(listener);
   };
-  const notifyFollowers = (message: MessageRecord, readContent: ReadContent | undefined) => {
+  const notifyListeners = (message: MessageRecord, readContent: ReadContent | undefined) => {
     for (const listener of listeners) {
       try {
         listener(message, readContent && contentListeners.has(listener) ? readContent : undefined);
@@ -46,22 +46,22 @@ export function createMessageCollector(
     record: (received, readContent) => {
       const message = truncateMessage(received);
       totalCount += 1;
-      latest.add(
+      recentMessages.add(
         message,
         recordBytes + (message.hop ? hopBytes : 0) + message.kind.length + message.key.length,
       );
-      if (listeners.size > 0) notifyFollowers(message, readContent);
+      if (listeners.size > 0) notifyListeners(message, readContent);
     },
-    recent: () => latest.all(),
-    log: () => {
-      const records = latest.all();
+    recent: () => recentMessages.all(),
+    readLog: () => {
+      const records = recentMessages.all();
       if (records.length === totalCount) return { records, sinceMs: startedAtMs, hasDropped: false };
       // Some records with the oldest timestamp may already be evicted, so the log is complete only from the
       // next millisecond.
       const sinceMs = (records[0]?.timeMs ?? startedAtMs) + 1;
       return { records: records.filter(({ timeMs }) => timeMs >= sinceMs), sinceMs, hasDropped: true };
     },
-    pack: (packRecords) => latest.pack(packRecords),
+    pack: (packRecords) => recentMessages.pack(packRecords),
     follow: (listener, options) => {
       listeners.add(listener);
       if (options?.wantsContents === true) contentListeners.add(listener);
@@ -76,8 +76,8 @@ export function createMessageCollector(
  */
 export function truncateMessage(message: MessageRecord): MessageRecord {
   const { from, to, kind, key, trace } = message;
-  if (!(isLong(from) || isLong(to) || isLong(kind) || isLong(key) || isLong(trace))) return message;
+  if (!(isTooLong(from) || isTooLong(to) || isTooLong(kind) || isTooLong(key) || isTooLong(trace))) return message;
   const short = { from: shortText(from), to: shortText(to), kind: shortText(kind), key: shortText(key) };
   // A valid trace context has a fixed length, so an overlong one is dropped.
-  return { ...message, ...short, trace: isLong(trace) ? undefined : trace };
+  return { ...message, ...short, trace: isTooLong(trace) ? undefined : trace };
 }

@@ -1,7 +1,7 @@
 // Matches the messages between components against a user's filters.
 
 /** Reports whether the kind contains the text, ignoring case. */
-export function isOfKind(kind: string, filter: string): boolean {
+export function matchesKind(kind: string, filter: string): boolean {
   return kind.toLowerCase().includes(filter.toLowerCase());
 }
 

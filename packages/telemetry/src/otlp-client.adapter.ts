@@ -30,7 +30,7 @@ export type OtlpResponse =
 export type OtlpPost = (body: string | Uint8Array, signal?: AbortSignal) => Promise<OtlpResponse>;
 
 /** A client of OTLP/HTTP (https://opentelemetry.io/docs/specs/otlp/). */
-export function otlpClient(options: OtlpClientOptions): OtlpPost {
+export function createOtlpClient(options: OtlpClientOptions): OtlpPost {
   const headers = parseHeaders(options);
   headers.set('content-type', options.contentType);
   return async (body, signal) => {

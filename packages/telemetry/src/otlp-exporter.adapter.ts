@@ -1,6 +1,6 @@
 import type { AttributeValue, Logger, SpanRecord, Tracer } from './contract.js';
 import type { Metrics } from './metrics.js';
-import { otlpClient } from './otlp-client.adapter.js';
+import { createOtlpClient } from './otlp-client.adapter.js';
 import type { ExportSettings } from './otlp-settings.js';
 import { parseTraceparent } from './trace-context.js';
 
@@ -9,7 +9,7 @@ const batchMax = 512;
 const exportIntervalMs = 2_000;
 const retryMsMax = 30_000;
 
-const kinds: Readonly<Record<SpanRecord['kind'], number>> = {
+const otlpSpanKinds: Readonly<Record<SpanRecord['kind'], number>> = {
   internal: 1,
   server: 2,
   client: 3,
@@ -30,7 +30,7 @@ export interface ExporterOptions extends Pick<ExportSettings, 'url' | 'headers'>
  */
 export function exportSpans(options: ExporterOptions): { readonly dropped: number; stop(): Promise<void> } {
   const { url, headers, tracer, log } = options;
-  const post = otlpClient({ url, headers, contentType: 'application/json', deadlineMs: 5_000, log });
+  const post = createOtlpClient({ url, headers, contentType: 'application/json', deadlineMs: 5_000, log });
   const queue: SpanRecord[] = [];
   let droppedCount = 0;
   let consecutiveFailures = 0;
@@ -111,10 +111,10 @@ function toOtlpSpan(span: SpanRecord): object {
     traceId,
     spanId,
     name,
-    kind: kinds[span.kind],
+    kind: otlpSpanKinds[span.kind],
     ...(parentSpanId === '' ? {} : { parentSpanId }),
-    startTimeUnixNano: nanoseconds(span.startMs),
-    endTimeUnixNano: nanoseconds(span.endMs),
+    startTimeUnixNano: toNanoseconds(span.startMs),
+    endTimeUnixNano: toNanoseconds(span.endMs),
     attributes: toOtlpAttributes(span.attributes),
     links: span.links.flatMap((link) => {
       const context = parseTraceparent(link);
@@ -125,16 +125,16 @@ function toOtlpSpan(span: SpanRecord): object {
 }
 
 /** A number cannot hold nanoseconds exactly, so whole milliseconds and the rest are converted separately. */
-function nanoseconds(timeMs: number): string {
+function toNanoseconds(timeMs: number): string {
   const whole = Math.floor(timeMs);
   return String(BigInt(whole) * 1_000_000n + BigInt(Math.round((timeMs - whole) * 1e6)));
 }
 
 function toOtlpAttributes(attributes: Readonly<Record<string, AttributeValue>>): object[] {
-  return Object.entries(attributes).map(([key, value]) => ({ key, value: otlpValue(value) }));
+  return Object.entries(attributes).map(([key, value]) => ({ key, value: toOtlpValue(value) }));
 }
 
-function otlpValue(value: AttributeValue): object {
+function toOtlpValue(value: AttributeValue): object {
   if (typeof value === 'boolean') return { boolValue: value };
   if (typeof value === 'string') return { stringValue: value };
   return Number.isSafeInteger(value) ? { intValue: String(value) } : { doubleValue: value };

@@ -14,7 +14,7 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
   const started = gauge('process_start_time_seconds', 'Start of the process in seconds since the epoch.');
   const heapBytes = gauge('nodejs_heap_size_used_bytes', 'Used memory of the JavaScript heap.');
   const externalBytes = gauge('nodejs_external_memory_bytes', 'Memory of buffers outside of the heap.');
-  const lag = metrics.gauge('nodejs_eventloop_lag_seconds', 'Delay of the event loop.', ['quantile']);
+  const lagGauge = metrics.gauge('nodejs_eventloop_lag_seconds', 'Delay of the event loop.', ['quantile']);
   const startedSeconds = Date.now() / 1000 - process.uptime();
   metrics.onCollect((isScrape) => {
     const { user, system } = process.cpuUsage();
@@ -26,20 +26,20 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
     externalBytes.set({}, memory.external);
     // Only scrapes start the measurement, because it wakes the process fifty times a second.
     if (!isScrape) return;
-    lag.clear();
-    const measured = eventLoop.read();
-    if (measured === undefined) return;
-    lag.set({ quantile: '0.5' }, measured.p50);
-    lag.set({ quantile: '0.99' }, measured.p99);
-    lag.set({ quantile: '1' }, measured.max);
+    lagGauge.clear();
+    const lagSeconds = eventLoop.read();
+    if (lagSeconds === undefined) return;
+    lagGauge.set({ quantile: '0.5' }, lagSeconds.p50);
+    lagGauge.set({ quantile: '0.99' }, lagSeconds.p99);
+    lagGauge.set({ quantile: '1' }, lagSeconds.max);
   });
-  if (existsSync('/proc/self/limits')) linuxMetrics(metrics);
+  if (existsSync('/proc/self/limits')) registerLinuxMetrics(metrics);
   return { stop: () => eventLoop.stop() };
 }
 
-function linuxMetrics(metrics: Metrics): void {
+function registerLinuxMetrics(metrics: Metrics): void {
   const openFds = metrics.gauge('process_open_fds', 'Open file descriptors.');
-  const openMax = metrics.gauge('process_max_fds', 'Limit of open file descriptors.');
+  const openFdsMax = metrics.gauge('process_max_fds', 'Limit of open file descriptors.');
   const virtual = metrics.gauge('process_virtual_memory_bytes', 'Size of the address space.');
   const virtualMax = metrics.gauge('process_virtual_memory_max_bytes', 'Limit of the address space.');
   const received = metrics.counter(
@@ -56,13 +56,13 @@ function linuxMetrics(metrics: Metrics): void {
       .map((line) => line.slice(prefix.length).trim().split(/\s+/));
   };
   // The value `unlimited` parses as NaN, and is reported as 2^64.
-  const limit = (name: string) => Number(readProcRows('limits', name)[0]?.[0]) || 2 ** 64;
+  const readLimit = (name: string) => Number(readProcRows('limits', name)[0]?.[0]) || 2 ** 64;
   metrics.onCollect((isScrape) => {
     if (!isScrape) return;
     openFds.set({}, readdirSync('/proc/self/fd').length);
-    openMax.set({}, limit('Max open files'));
+    openFdsMax.set({}, readLimit('Max open files'));
     virtual.set({}, Number(readProcRows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
-    virtualMax.set({}, limit('Max address space'));
+    virtualMax.set({}, readLimit('Max address space'));
     const [counterNames = [], counterValues = []] = readProcRows('net/netstat', 'IpExt:');
     received.set({}, Number(counterValues[counterNames.indexOf('InOctets')] ?? 0));
     sent.set({}, Number(counterValues[counterNames.indexOf('OutOctets')] ?? 0));

@@ -123,8 +123,8 @@ interface RecordingContents {
   readonly note: string;
 }
 
-type Kind = keyof RecordingContents;
-export type RecordingEntry = { [K in Kind]: { readonly t: number } & Pick<RecordingContents, K> }[Kind];
+type EntryKind = keyof RecordingContents;
+export type RecordingEntry = { [K in EntryKind]: { readonly t: number } & Pick<RecordingContents, K> }[EntryKind];
 
 export interface Recording {
   readonly header: RecordingHeader;
@@ -153,10 +153,10 @@ export class RecordingWriter {
   readonly #write: (text: string) => void;
   readonly #bytesMax: number;
   readonly #encoder = new TextEncoder();
-  #lastMs = 0;
+  #lastEntryAtMs = 0;
   #bytes = 0;
   #entryCount = 0;
-  #omitted = 0;
+  #omittedCount = 0;
   #isFull = false;
 
   constructor(
@@ -166,28 +166,28 @@ export class RecordingWriter {
   ) {
     this.#write = write;
     this.#bytesMax = options.bytesMax ?? recordingBytesMax;
-    this.#put(lineOf({ kubelab: 'recording', version: recordingVersion, ...header }));
+    this.#put(toJsonLine({ kubelab: 'recording', version: recordingVersion, ...header }));
   }
 
   /** Returns false if the entry was omitted, because the recording is full or the line too long. */
   add(entry: RecordingEntry): boolean {
     const isAdded = !this.#isFull && this.#tryWriteEntry(entry);
     if (isAdded) this.#entryCount += 1;
-    else this.#omitted += 1;
+    else this.#omittedCount += 1;
     return isAdded;
   }
 
   #tryWriteEntry(entry: RecordingEntry): boolean {
-    const line = lineOf({ ...entry, t: Math.round(entry.t * 1_000) / 1_000 });
+    const line = toJsonLine({ ...entry, t: Math.round(entry.t * 1_000) / 1_000 });
     const bytes = this.#encoder.encode(line).byteLength;
     if (bytes > lineBytesMax) return false;
     if (this.#bytes + bytes + lastNoteBytes > this.#bytesMax) {
       this.#isFull = true;
       const note = `the recording is full (${this.#bytesMax} bytes): what came later is not in it`;
-      this.#write(lineOf({ t: this.#lastMs, note }));
+      this.#write(toJsonLine({ t: this.#lastEntryAtMs, note }));
       return false;
     }
-    this.#lastMs = entry.t;
+    this.#lastEntryAtMs = entry.t;
     this.#put(line);
     return true;
   }
@@ -197,7 +197,7 @@ export class RecordingWriter {
   }
 
   get omitted(): number {
-    return this.#omitted;
+    return this.#omittedCount;
   }
 
   get bytes(): number {
@@ -214,7 +214,7 @@ export class RecordingWriter {
   }
 }
 
-function lineOf(value: object): string {
+function toJsonLine(value: object): string {
   return `${JSON.stringify(value)}\n`;
 }
 
@@ -320,11 +320,11 @@ function parseEntry(value: unknown, line: number): RecordingEntry {
 }
 
 /** Narrows the type without checking fields, so call it only after the entry has been validated. */
-function isEntry(value: object, kind: Kind): value is RecordingEntry {
+function isEntry(value: object, kind: EntryKind): value is RecordingEntry {
   return kind in value;
 }
 
-function isKind(kind: string | undefined): kind is Kind {
+function isKind(kind: string | undefined): kind is EntryKind {
   return kind !== undefined && kind in shapes;
 }
 
@@ -391,10 +391,10 @@ const faultFields: FieldTypes = {
  * A validator for each kind of entry. It returns '' for a valid value, and otherwise text to append to the
  * field name, such as '.from: must be a string'.
  */
-const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string }>> = {
+const shapes: Readonly<Record<EntryKind, { readonly wrong: (value: unknown) => string }>> = {
   message: { wrong: (value) => validateFields(value, messageFields) },
-  status: { wrong: (value) => listError(value, statusFields) },
-  raft: { wrong: (value) => listError(value, raftFields) || raftDetailsError(value) },
+  status: { wrong: (value) => validateList(value, statusFields) },
+  raft: { wrong: (value) => validateList(value, raftFields) || raftDetailsError(value) },
   span: { wrong: (value) => validateFields(value, spanFields) },
   fault: { wrong: (value) => validateFields(value, faultFields) },
   note: { wrong: (value) => (typeof value === 'string' ? '' : ': must be a string') },
@@ -403,7 +403,7 @@ const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string
 /** Checks the optional fields in a list of RaftMemberStatus. */
 function raftDetailsError(members: unknown): string {
   for (const [index, { terms, electionTimer }] of (isListOf(members, {}) ? members : []).entries()) {
-    const termsError = terms === undefined ? '' : listError(terms, { index: 'number', term: 'number' });
+    const termsError = terms === undefined ? '' : validateList(terms, { index: 'number', term: 'number' });
     if (termsError !== '') return `[${index}].terms${termsError}`;
     const timerError =
       electionTimer === undefined
@@ -420,7 +420,7 @@ function validateFields(value: unknown, fields: FieldTypes): string {
   return wrong === undefined ? '' : `.${wrong[0]}: must be ${wrong[1]}, not ${formatValue(value[wrong[0]])}`;
 }
 
-function listError(value: unknown, fields: FieldTypes): string {
+function validateList(value: unknown, fields: FieldTypes): string {
   if (!Array.isArray(value)) return ': must be a list';
   for (const [index, item] of value.entries()) {
     const wrong = validateFields(item, fields);
@@ -430,7 +430,7 @@ function listError(value: unknown, fields: FieldTypes): string {
 }
 
 function isListOf(value: unknown, fields: FieldTypes): value is readonly Record<string, unknown>[] {
-  return listError(value, fields) === '';
+  return validateList(value, fields) === '';
 }
 
 function isOfType(value: unknown, type: FieldType): boolean {

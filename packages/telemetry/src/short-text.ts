@@ -1,6 +1,6 @@
 const textLengthMax = 512;
 
-export function isLong(text: string | undefined): boolean {
+export function isTooLong(text: string | undefined): boolean {
   return text !== undefined && text.length > textLengthMax;
 }
 
@@ -10,5 +10,5 @@ export function isLong(text: string | undefined): boolean {
  * memory.
  */
 export function shortText(text: string): string {
-  return isLong(text) ? Buffer.from(text.slice(0, textLengthMax)).toString() : text;
+  return isTooLong(text) ? Buffer.from(text.slice(0, textLengthMax)).toString() : text;
 }

@@ -11,7 +11,7 @@ import { traceIdOf } from './trace-context.js';
 import { createTracer } from './tracer.js';
 
 const causeDepthMax = 8;
-const journalLineMax = 16 * 1024;
+const journalLineLengthMax = 16 * 1024;
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 
@@ -39,18 +39,18 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
   const journal = createJournal(world.clock, options.keepsJournal === true);
   const write = (line: string) => {
     sink.write(line);
-    journal.add('logs', line.length > journalLineMax ? truncateLine(line) : line.slice(0, -1));
+    journal.add('logs', line.length > journalLineLengthMax ? truncateLine(line) : line.slice(0, -1));
   };
-  const logger = pino(
+  const pinoLogger = pino(
     {
       level: options.level ?? 'info',
       base: { component, instance },
       timestamp: () => `,"time":"${new Date(world.clock.nowMs()).toISOString()}"`,
       formatters: { level: (label) => ({ level: label }) },
     },
-    journal.isKept ? { write } : sink,
+    journal.isEnabled ? { write } : sink,
   );
-  const log = wrap(logger);
+  const log = wrap(pinoLogger);
   const tracer = createTracer({ ...options, journal, log });
   const messages = createMessageCollector(world.clock);
   return { component, instance, log, messages, tracer, journal, metrics: new Metrics() };
@@ -59,7 +59,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
 /** Shortens a log line to its standard fields, plus the beginning of the whole line as text. */
 function truncateLine(line: string): string {
   const { level, time, component, instance, msg, traceId } = JSON.parse(line);
-  const shortenedLine = line.slice(0, journalLineMax / 2);
+  const shortenedLine = line.slice(0, journalLineLengthMax / 2);
   return JSON.stringify({ level, time, component, instance, traceId, msg: shortText(msg), shortenedLine });
 }
 
@@ -83,15 +83,15 @@ export function silentTelemetry(
   });
 }
 
-function wrap(logger: PinoLogger): Logger {
+function wrap(pinoLogger: PinoLogger): Logger {
   return {
     debug: (fields, message) =>
-      logger.isLevelEnabled('debug') && logger.debug(serializeFields(fields), message),
-    info: (fields, message) => logger.isLevelEnabled('info') && logger.info(serializeFields(fields), message),
-    warn: (fields, message) => logger.isLevelEnabled('warn') && logger.warn(serializeFields(fields), message),
+      pinoLogger.isLevelEnabled('debug') && pinoLogger.debug(serializeFields(fields), message),
+    info: (fields, message) => pinoLogger.isLevelEnabled('info') && pinoLogger.info(serializeFields(fields), message),
+    warn: (fields, message) => pinoLogger.isLevelEnabled('warn') && pinoLogger.warn(serializeFields(fields), message),
     error: (fields, message) =>
-      logger.isLevelEnabled('error') && logger.error(serializeFields(fields), message),
-    child: (fields) => wrap(logger.child(serializeFields(fields))),
+      pinoLogger.isLevelEnabled('error') && pinoLogger.error(serializeFields(fields), message),
+    child: (fields) => wrap(pinoLogger.child(serializeFields(fields))),
   };
 }
 

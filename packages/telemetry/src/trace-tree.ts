@@ -10,7 +10,7 @@ export interface TraceNode {
  * have no parent. The parents of `orphans` were never reported, because their component was
  * killed or has already dropped them.
  */
-export function joinTrace(spans: readonly SpanRecord[]): {
+export function buildTraceTree(spans: readonly SpanRecord[]): {
   readonly roots: readonly TraceNode[];
   readonly orphans: readonly TraceNode[];
 } {

@@ -53,7 +53,7 @@ class RingTracer implements Tracer {
   readonly #ratio: number;
   readonly #spans: RecentRecords<SpanRecord>;
   readonly #listeners = new Set<(span: SpanRecord) => void>();
-  #offsetMs: number;
+  #wallClockOffsetMs: number;
 
   constructor(options: TracerOptions) {
     const { clock } = options.world;
@@ -63,7 +63,7 @@ class RingTracer implements Tracer {
       countMax: options.spansMax ?? spansMaxDefault,
       bytesMax: spansBytesMax,
     });
-    this.#offsetMs = clock.nowMs() - clock.monotonicMs();
+    this.#wallClockOffsetMs = clock.nowMs() - clock.monotonicMs();
   }
 
   start(name: string, kind: SpanKind, parent: Traceparent | undefined): Span | undefined {
@@ -87,7 +87,7 @@ class RingTracer implements Tracer {
     /** The traceparent of the span itself. */
     const traceparent = childTraceparent(parent, this.#options.world.random);
     const endMs = this.nowMs();
-    const startMs = Math.min(endMs, startMonotonicMs + this.#offsetMs);
+    const startMs = Math.min(endMs, startMonotonicMs + this.#wallClockOffsetMs);
     const onEnd = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
     const span = new OpenSpan({ name, kind: 'internal', traceparent, parent, startMs, onEnd });
     for (const [key, value] of Object.entries(attributes)) span.set(key, value);
@@ -104,7 +104,7 @@ class RingTracer implements Tracer {
 
   recordStep(step: Step): void {
     const { journal, instance, log } = this.#options;
-    if (journal?.isKept !== true) return;
+    if (journal?.isEnabled !== true) return;
     const timeMs = Math.round((step.timeMs ?? this.nowMs()) * 100) / 100;
     const trace = isSampled(step.trace) ? step.trace : undefined;
     const record: StepRecord = { ...step, text: shortText(redactText(step.text)), instance, timeMs, trace };
@@ -131,8 +131,8 @@ class RingTracer implements Tracer {
     const { clock } = this.#options.world;
     const monotonicMs = clock.monotonicMs();
     const nowMs = clock.nowMs();
-    if (Math.abs(nowMs - monotonicMs - this.#offsetMs) > clockJumpMs) this.#offsetMs = nowMs - monotonicMs;
-    return monotonicMs + this.#offsetMs;
+    if (Math.abs(nowMs - monotonicMs - this.#wallClockOffsetMs) > clockJumpMs) this.#wallClockOffsetMs = nowMs - monotonicMs;
+    return monotonicMs + this.#wallClockOffsetMs;
   }
 
   #storeSpan(span: OpenSpan, error: string): void {

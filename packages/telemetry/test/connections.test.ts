@@ -11,7 +11,7 @@ import {
 import { silentTelemetry } from '../src/telemetry.js';
 
 const addresses = { protocol: 'TCP', source: '10.0.0.1:1', destination: '10.96.0.1:80' } as const;
-const message = {
+const baseMessage = {
   timeMs: 0,
   direction: 'send',
   from: '',
@@ -40,7 +40,7 @@ function hopRecord(id: string, role: Hop['role'], overrides: Partial<Hop> = {}) 
     reason: '',
     ...overrides,
   };
-  return { ...message, hop };
+  return { ...baseMessage, hop };
 }
 
 const takeConnections = (joiner: ConnectionJoiner, nowMs: number) =>
@@ -76,12 +76,12 @@ t.test('Ingress requests are reported once the load balancer and kube-proxy hops
   for (const id of ['a', 'b'])
     joiner.add(hopRecord(id, 'ingress', { source: 'p:1', isRelayed: true, ingress: 'default/shop' }), 0);
   t.strictSame(takeConnections(joiner, 900), []);
-  const outer = { service: systemServices.ingress, outcome: 'open' } as const;
+  const outerHopFields = { service: systemServices.ingress, outcome: 'open' } as const;
   joiner.add(
-    hopRecord('c', 'kube-proxy', { ...outer, source: 'l:1', upstream: 'p:1', isRelayed: true }),
+    hopRecord('c', 'kube-proxy', { ...outerHopFields, source: 'l:1', upstream: 'p:1', isRelayed: true }),
     1_000,
   );
-  joiner.add(hopRecord('d', 'load-balancer', { ...outer, upstream: 'l:1' }), 1_000);
+  joiner.add(hopRecord('d', 'load-balancer', { ...outerHopFields, upstream: 'l:1' }), 1_000);
   t.strictSame(
     takeConnections(joiner, 1_000).map(routeNamesOf),
     Array(2).fill(['client', 'load-balancer', 'kube-proxy', 'ingress/shop']),
@@ -122,12 +122,12 @@ t.test('a connection that is retried and denied on two nodes is reported only on
 t.test('a DNS query belongs to the next connection of the same client to that Service', async (t) => {
   const joiner = new ConnectionJoiner();
   joiner.add(
-    { ...message, to: 'dns-0', kind: 'dns A', key: 'web.default.svc.cluster.local NOERROR', source: 'p:1' },
+    { ...baseMessage, to: 'dns-0', kind: 'dns A', key: 'web.default.svc.cluster.local NOERROR', source: 'p:1' },
     0,
   );
   joiner.add(hopRecord('flow', 'kube-proxy', { service: systemServices.dns, upstream: 'p:1' }), 0);
-  const later = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
-  for (const [index, overrides] of later.entries()) joiner.add(hopRecord(String(index), 'kube-proxy', overrides), 0);
+  const laterConnections = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
+  for (const [index, overrides] of laterConnections.entries()) joiner.add(hopRecord(String(index), 'kube-proxy', overrides), 0);
   t.strictSame(
     takeConnections(joiner, 500).map(({ questions }) => questions.length),
     [0, 0, 0, 1, 0],

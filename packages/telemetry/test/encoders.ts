@@ -6,11 +6,11 @@ export type Encoder = (text: string) => string;
 
 const codePointOf = (character: string): number => character.codePointAt(0) ?? 0;
 const toHex = (code: number, width: number): string => code.toString(16).padStart(width, '0');
-const latin1: Encoder = (text) => Buffer.from(text).toString('latin1');
+const toLatin1: Encoder = (text) => Buffer.from(text).toString('latin1');
 const toBase64: Encoder = (text) => Buffer.from(text).toString('base64');
-const json: Encoder = (text) => JSON.stringify(text).slice(1, -1);
+const escapeJson: Encoder = (text) => JSON.stringify(text).slice(1, -1);
 const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${toHex(codePointOf(unit), 4)}`);
-const escapeAsciiJson: Encoder = (text) => json(text).replace(/[^ -~]/g, unicode);
+const escapeAsciiJson: Encoder = (text) => escapeJson(text).replace(/[^ -~]/g, unicode);
 const percent: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
 const url =
   (unsafe: RegExp, space = '%20'): Encoder =>
@@ -38,12 +38,12 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
   'node encodeURIComponent': encodeURIComponent,
   'node encodeURI': encodeURI,
   'node URL.password': (password) => Object.assign(new URL('postgres://app@db'), { password }).password,
-  'node JSON.stringify': json,
+  'node JSON.stringify': escapeJson,
   'python quote': url(/[^\w.~/-]/gu),
   'python quote_plus': url(/[^\w.~-]/gu, '+'),
   'python json.dumps': escapeAsciiJson,
   'python ascii': pythonAscii,
-  'python bytes': (text) => pythonAscii(latin1(text)),
+  'python bytes': (text) => pythonAscii(toLatin1(text)),
   'python html.escape': (text) => text.replace(/[&<>"']/g, (character) => `&${htmlEntities[character]};`),
   'python shlex.quote': (text) => text.replaceAll("'", `'"'"'`),
   'java URLEncoder': url(/[^\w.*-]/gu, '+'),
@@ -58,8 +58,8 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
       .replace(/[\\"$@]/g, '\\$&')
       .replaceAll('\t', '\\t')
       .replace(/[^ -~]/gu, (character) => `\\x{${toHex(codePointOf(character), 1)}}`),
-  'perl quotemeta': (text) => latin1(text).replace(/\W/g, '\\$&'),
-  'go json.Marshal': (text) => json(text).replace(/[<>&]/g, unicode),
+  'perl quotemeta': (text) => toLatin1(text).replace(/\W/g, '\\$&'),
+  'go json.Marshal': (text) => escapeJson(text).replace(/[<>&]/g, unicode),
   'php json_encode': (text) => escapeAsciiJson(text).replaceAll('/', '\\/'),
   'sql literal': (text) => text.replaceAll("'", "''"),
 };

@@ -1,12 +1,12 @@
 import { createSimulation } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { hiddenValue, outputRedactor } from '../src/redaction/index.js';
+import { hiddenValue, createOutputRedactor } from '../src/redaction/index.js';
 import { blockEncoders, characterEncoders, type Encoder, escapingEncoders } from './encoders.js';
 
 const seeds = Number(process.env.KUBELAB_REDACTION_SEEDS ?? 25);
 /** The characters of generated passwords, including sequences that already look escaped. */
 const alphabet = [...'abcnuxKQZ0123789 \t!"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~äß€密😀', '%41', '\\n', '&lt;'];
-const redactorOf = (...secretValues: string[]) => outputRedactor({ pod: {}, secretValues });
+const redactorOf = (...secretValues: string[]) => createOutputRedactor({ pod: {}, secretValues });
 
 type Choose = <T>(items: readonly T[]) => T;
 
@@ -41,10 +41,10 @@ t.test('a password is masked in any mix of escaped and literal characters', asyn
 });
 
 t.test('a password is masked inside nested encodings', async (t) => {
-  const outer: Encoder[] = [encodeURIComponent, (text) => JSON.stringify(text).slice(1, -1)];
+  const outerEncoders: Encoder[] = [encodeURIComponent, (text) => JSON.stringify(text).slice(1, -1)];
   assertMasked(t, (password, choose) => [
-    choose(outer)(choose(outer)(choose(allEscapingEncoders)(password))),
-    choose(outer)(choose(allBlockEncoders)(choose(allEscapingEncoders)(password))),
+    choose(outerEncoders)(choose(outerEncoders)(choose(allEscapingEncoders)(password))),
+    choose(outerEncoders)(choose(allBlockEncoders)(choose(allEscapingEncoders)(password))),
   ]);
 });
 
@@ -60,8 +60,8 @@ t.test('a truncated password is masked', async (t) => {
   assertMasked(t, (password, choose) => {
     const characters = [...password];
     const length = choose([4, 5, 7, 9]);
-    const middle = characters.length > 10 ? characters.slice(2, 10) : characters;
-    return [characters.slice(0, length), characters.slice(-length), middle].map((part) =>
+    const middleCharacters = characters.length > 10 ? characters.slice(2, 10) : characters;
+    return [characters.slice(0, length), characters.slice(-length), middleCharacters].map((part) =>
       choose([...allEscapingEncoders, ...allBlockEncoders])(part.join('')),
     );
   });

@@ -23,7 +23,7 @@ const message = {
   bytes: 99,
   trace: undefined,
 };
-const member = {
+const raftMember = {
   name: 'etcd-raft-0',
   role: 'leader',
   term: 3,
@@ -73,7 +73,7 @@ const entries: readonly RecordingEntry[] = [
   { t: 1, note: 'begins: ü' },
   { t: 12.5, message },
   { t: 13, status: [status] },
-  { t: 14, raft: [member] },
+  { t: 14, raft: [raftMember] },
   { t: 15, span },
   { t: 16, fault },
 ];
@@ -167,7 +167,7 @@ const invalidRecordings: readonly (readonly [string, string, RegExp])[] = [
     'a member whose term is a word',
     serialize([
       { t: 1, note: '' },
-      { t: 1, raft: [member, member] },
+      { t: 1, raft: [raftMember, raftMember] },
     ]).replace(/("term":)3(?!.*"term")/, '$1"three"'),
     /^line 3: raft\[1\]\.term: must be number, not "three"$/,
   ],
@@ -187,7 +187,7 @@ t.test('a line above the size limit is rejected', async (t) => {
 
 t.test('Raft terms and election timers are read back, and invalid values are rejected', async (t) => {
   const details = { terms: [{ index: 1, term: 3 }], electionTimer: { timeoutMs: 1_500, leftMs: 900 } };
-  const entries = [{ t: 1, raft: [{ ...member, ...details }] }];
+  const entries = [{ t: 1, raft: [{ ...raftMember, ...details }] }];
   const text = serialize(entries);
   t.strictSame(parseRecording(text).entries, entries);
   t.throws(

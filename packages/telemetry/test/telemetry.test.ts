@@ -30,9 +30,9 @@ t.test('a log line is one JSON object with time, component and trace', async (t)
 
 t.test('errors are logged with their causes, even if the causes form a cycle', async (t) => {
   const innerError = new Error('inner');
-  const outer = new Error('outer', { cause: innerError });
-  innerError.cause = outer;
-  const [line = ''] = captureLogs((log) => log.error({ error: outer }, 'failed'));
+  const outerError = new Error('outer', { cause: innerError });
+  innerError.cause = outerError;
+  const [line = ''] = captureLogs((log) => log.error({ error: outerError }, 'failed'));
   t.match(JSON.parse(line), { error: { message: 'outer', cause: { message: 'inner' } } });
 });
 
@@ -48,8 +48,8 @@ t.test('a log line is readable in a terminal', async (t) => {
   t.equal(formatLogLine('something else\n', { colour: false }), 'something else');
   const [errorLine = ''] = captureLogs((log) => log.error({ error: new Error('boom') }, 'failed'));
   t.match(formatLogLine(errorLine, { colour: false }), /failed\n {4}Error: boom\n {4}at /);
-  const [odd = ''] = captureLogs((log) => log.info({ pod: 'a\u009b2J' }, 'clear \u001b[2J'));
-  t.match(formatLogLine(odd, { colour: false }), 'clear ^[[2J pod=a\\u009b2J');
+  const [controlCharacterLine = ''] = captureLogs((log) => log.info({ pod: 'a\u009b2J' }, 'clear \u001b[2J'));
+  t.match(formatLogLine(controlCharacterLine, { colour: false }), 'clear ^[[2J pod=a\\u009b2J');
 });
 
 t.test('a full log file is renamed, and one older file is kept', async (t) => {
@@ -92,9 +92,9 @@ const messageAt = (n: number): MessageRecord => ({
 
 t.test('the collector keeps only the beginning of long texts from clients', async (t) => {
   const collector = createMessageCollector(createSimulation({ seed: 1 }).world('host').clock);
-  const long = 'x'.repeat(1_000_000);
-  const message = { timeMs: 1, direction: 'receive', bytes: 1, trace: long } as const;
-  collector.record({ ...message, from: long, to: long, kind: `GET /${long}`, key: long });
+  const longText = 'x'.repeat(1_000_000);
+  const message = { timeMs: 1, direction: 'receive', bytes: 1, trace: longText } as const;
+  collector.record({ ...message, from: longText, to: longText, kind: `GET /${longText}`, key: longText });
   const [{ from = '', to = '', kind = '', key = '', trace: storedTrace = '' } = {}] = collector.recent();
   t.strictSame(
     [from, to, kind, key, storedTrace].map((text) => text.length),

@@ -7,7 +7,7 @@ import {
   readExportSettings,
   exportSpans,
   isSampled,
-  joinTrace,
+  buildTraceTree,
   Metrics,
   newTraceparent,
   rootTraceparent,
@@ -119,7 +119,7 @@ t.test('setting the wall clock changes only later spans', async (t) => {
   );
 });
 
-t.test('joinTrace nests spans under their parents, and lists orphans separately', async (t) => {
+t.test('buildTraceTree nests spans under their parents, and lists orphans separately', async (t) => {
   const tracer = tracerOf();
   const root = rootTraceparent(world.random, 1);
   const rootSpan = tracer.adopt('root', 'server', root, undefined);
@@ -128,7 +128,7 @@ t.test('joinTrace nests spans under their parents, and lists orphans separately'
   child?.end();
   rootSpan?.end();
   tracer.start('lost', 'internal', childTraceparent(root, world.random))?.end();
-  const { roots, orphans } = joinTrace([...tracer.spans(), ...tracer.spans()]);
+  const { roots, orphans } = buildTraceTree([...tracer.spans(), ...tracer.spans()]);
   t.strictSame(
     roots.map(({ span, children }) => [
       span.name,

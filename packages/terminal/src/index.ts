@@ -74,12 +74,12 @@ export type Style = keyof typeof ansiCodes;
 const styleBegins = 0xfdd0;
 const styleEnds = '\ufdef';
 const styleNames = Object.keys(ansiCodes);
-const marks = /[\ufdd0-\ufdef]/g;
+const markerPattern = /[\ufdd0-\ufdef]/g;
 
 /** Prepares a line for the terminal: escapes control characters in the text and applies the styles. */
 export function terminalLine(text: string): string {
-  return printable(text).replace(marks, (mark) => {
-    const code = Object.values(ansiCodes)[mark.charCodeAt(0) - styleBegins];
+  return printable(text).replace(markerPattern, (marker) => {
+    const code = Object.values(ansiCodes)[marker.charCodeAt(0) - styleBegins];
     return `\u001b[${code ?? '0'}m`;
   });
 }

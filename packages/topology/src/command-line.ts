@@ -46,7 +46,7 @@ function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const site = siteOf(layout, instance);
   const flags: Flags = {
     name,
-    listen: site.listen('wire'),
+    listen: site.listenAddress('wire'),
     'ca-file': site.keyFile('ca.crt'),
     'cert-file': site.keyFile(`${name}.crt`),
     'key-file': site.keyFile(`${name}.key`),
@@ -107,7 +107,7 @@ function siteOf(layout: ClusterLayout, instance: Instance): Site {
     settings,
     containerIp: layout.containerIp(instance),
     dataDirectory: layout.dataDirectory(instance),
-    listen: (port) => layout.listen(instance, port),
+    listenAddress: (port) => layout.listen(instance, port),
     advertisedAddress: (port) => layout.advertised(instance, port),
     published: (port) => layout.published?.(port) ?? `127.0.0.1:${port}`,
     peers: (kind, port = 'wire') =>

@@ -156,7 +156,7 @@ export interface Site {
   readonly topology: Topology;
   readonly instanceSettings: InstanceSettings;
   /** Returns the HOST:PORT on which the instance listens for the named port. */
-  listen(port: string): string;
+  listenAddress(port: string): string;
   /** Returns the IP:PORT at which other components reach the instance's named port. */
   advertisedAddress(port: string): string;
   /** Returns the HOST:PORT on the user's machine for a port in the container's `publishes`. */
@@ -172,7 +172,7 @@ export interface Site {
   otherInstances(): readonly Peer[];
   /** Returns the path of a file of the folder `pki`. */
   keyFile(name: string): string;
-  /** The instance's data directory. In a container, it requires `keepsData`. */
+  /** The instance's data directory. In a container, it requires `hasDataVolume`. */
   readonly dataDirectory: string;
   readonly network: Network;
   readonly settings: Settings;
@@ -282,7 +282,7 @@ export interface Container {
    */
   readonly firstMachine?: number;
   /** The container has a volume of the same name, for `Site.dataDirectory`. */
-  readonly keepsData?: true;
+  readonly hasDataVolume?: true;
   /** Ports besides `ports` that docker compose publishes on 127.0.0.1, under the same port numbers. */
   readonly publishes?: (topology: Topology) => readonly PortRange[];
   /** The capabilities of Linux that it needs. Default: none. */

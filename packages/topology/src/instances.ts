@@ -22,9 +22,9 @@ export function instanceNumbersOf(topology: Topology, description: ComponentDesc
   const nodeNumbers = topology.numbers?.kubelet ?? upTo(topology.nodes, 1);
   if (description.perNode) return nodeNumbers;
   const count = description.instanceCount(topology);
-  const isOnNodes = topology.containers === true && description.container.address === 'machine';
+  const sharesNodeNetwork = topology.containers === true && description.container.address === 'machine';
   // Instance N shares the network of node N + 1, so its number follows from the node's number.
-  return isOnNodes ? nodeNumbers.slice(0, count).map((node) => node - 1) : upTo(count, 0);
+  return sharesNodeNetwork ? nodeNumbers.slice(0, count).map((node) => node - 1) : upTo(count, 0);
 }
 
 /**
@@ -39,8 +39,8 @@ export function instancesOf(topology: Topology): Instance[] {
       description,
     })),
   );
-  const ofNodes = instances.filter(({ description }) => description.perNode).sort((a, b) => a.index - b.index);
-  return instances.map((instance) => (instance.description.perNode ? (ofNodes.shift() ?? instance) : instance));
+  const perNodeInstances = instances.filter(({ description }) => description.perNode).sort((a, b) => a.index - b.index);
+  return instances.map((instance) => (instance.description.perNode ? (perNodeInstances.shift() ?? instance) : instance));
 }
 
 /** Returns the instance with this name, or undefined if no cluster has a component with such a name. */
@@ -51,7 +51,7 @@ export function parseInstanceName(name: string): Instance | undefined {
 }
 
 /** Returns the names of the instances that a node has: `node-1` and `kube-proxy-1` for node 1. */
-export function namesOnNode(node: number): string[] {
+export function instanceNamesOnNode(node: number): string[] {
   return descriptions.filter(({ perNode }) => perNode).map((kind) => nameOf(kind, node));
 }
 

@@ -14,7 +14,7 @@ import { loadBalancer } from './components/load-balancer.js';
 import { scheduler } from './components/scheduler.js';
 import type { ComponentDescription } from './contract.js';
 
-const listed = [
+const allComponents = [
   etcdRaft,
   apiserver,
   endpoint,
@@ -31,10 +31,10 @@ const listed = [
   dashboard,
 ];
 
-export type ComponentKind = (typeof listed)[number]['kind'];
+export type ComponentKind = (typeof allComponents)[number]['kind'];
 
 /** All kinds of components, in the order of `kubelab status`. A kind comes after those that it waits for. */
-export const descriptions: readonly ComponentDescription<ComponentKind>[] = listed;
+export const descriptions: readonly ComponentDescription<ComponentKind>[] = allComponents;
 
 export const componentKinds: readonly ComponentKind[] = descriptions.map(({ kind }) => kind);
 

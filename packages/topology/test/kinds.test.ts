@@ -11,7 +11,7 @@ import {
   type Topology,
 } from '../src/index.js';
 
-const largest: Topology = {
+const largestTopology: Topology = {
   etcdMembers: 9,
   apiservers: 2,
   electedInstances: 2,
@@ -21,7 +21,7 @@ const largest: Topology = {
   containers: true,
   nodePorts: { first: 30_080, last: 30_099 },
 };
-const instances = instancesOf(largest);
+const instances = instancesOf(largestTopology);
 const findDuplicates = (items: readonly unknown[]) => items.filter((item, position) => items.indexOf(item) !== position);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
@@ -63,7 +63,7 @@ t.test('clients stop first, then the apiservers, then the store', async (t) => {
 });
 
 t.test('the components of a node are listed together', async (t) => {
-  const names = instancesOf({ ...largest, nodes: 2 }).map(({ name }) => name);
+  const names = instancesOf({ ...largestTopology, nodes: 2 }).map(({ name }) => name);
   t.match(names.join(' '), 'scheduler-1 node-1 kube-proxy-1 node-2 kube-proxy-2 ');
 });
 

@@ -73,9 +73,9 @@ export class ByteWriter {
   }
 
   #reserve(extraBytes: number): void {
-    const needed = this.#length + extraBytes;
-    if (needed <= this.#buffer.byteLength) return;
-    const newBuffer = Buffer.allocUnsafe(Math.max(needed + headroomBytes, 2 * this.#buffer.byteLength));
+    const neededBytes = this.#length + extraBytes;
+    if (neededBytes <= this.#buffer.byteLength) return;
+    const newBuffer = Buffer.allocUnsafe(Math.max(neededBytes + headroomBytes, 2 * this.#buffer.byteLength));
     newBuffer.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = newBuffer;
   }
@@ -141,8 +141,8 @@ export class ByteReader {
       if (byte < 0x80) return value;
     }
     this.offset = start;
-    const large = Number(BigInt.asIntN(64, this.bigUint()));
-    return Number.isSafeInteger(large) ? large : this.tooLarge(large);
+    const largeValue = Number(BigInt.asIntN(64, this.bigUint()));
+    return Number.isSafeInteger(largeValue) ? largeValue : this.tooLarge(largeValue);
   }
 
   /** Called by int() for numbers beyond ±2^53. */

@@ -32,14 +32,14 @@ export class LiveValue<T> {
 }
 
 /** The type of an option that is either fixed or updated at run time. */
-export type MayChange<T> = T | LiveValue<T>;
+export type MaybeLive<T> = T | LiveValue<T>;
 
-export function currentValueOf<T>(value: MayChange<T>): T {
+export function currentValueOf<T>(value: MaybeLive<T>): T {
   return value instanceof LiveValue ? value.current : value;
 }
 
 /** Like Changing.onChange(). A fixed value never calls the listener. */
-export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): () => void {
+export function onChange<T>(value: MaybeLive<T>, listener: (value: T) => void): () => void {
   return value instanceof LiveValue ? value.onChange(listener) : () => {};
 }
 
@@ -47,7 +47,7 @@ export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): 
  * Returns the converted value of `source`, which is updated whenever the source changes. If `convert` throws
  * during an update, the result is unchanged and the source's set() throws.
  */
-export function mapLiveValue<T, U>(source: MayChange<T>, convert: (value: T) => U): MayChange<U> {
+export function mapLiveValue<T, U>(source: MaybeLive<T>, convert: (value: T) => U): MaybeLive<U> {
   if (!(source instanceof LiveValue)) return convert(source);
   const result = new LiveValue(convert(source.current));
   source.onChange((value) => result.set(convert(value)));
@@ -66,10 +66,10 @@ export class PerEntry<V, T extends EntryResource> {
   /** Stops reacting to changes of the record. The caller must still close the existing objects. */
   readonly stop: () => void;
 
-  constructor(entries: MayChange<Readonly<Record<string, V>>>, create: (name: string, value: V) => T) {
+  constructor(entries: MaybeLive<Readonly<Record<string, V>>>, create: (name: string, value: V) => T) {
     this.#create = create;
     this.#update(currentValueOf(entries));
-    this.stop = onChange(entries, (later) => this.#update(later));
+    this.stop = onChange(entries, (newEntries) => this.#update(newEntries));
   }
 
   get(name: string): T | undefined {

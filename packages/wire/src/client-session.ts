@@ -33,7 +33,7 @@ export function failPending(pending: PendingRequest | PendingStream, error: Wire
 }
 
 export interface ClientSessionHandlers {
-  opened(): void;
+  onOpen(): void;
   /** The server accepts no new requests, but still answers those in progress. */
   onGoAway(): void;
   onClose(reason: string, wasAbrupt: boolean): void;
@@ -61,7 +61,7 @@ export class ClientSession {
     this.#describe = options.describe;
     this.#handlers = handlers;
     this.#session = new Session(context, connection, options.to, {
-      opened: () => handlers.opened(),
+      onOpen: () => handlers.onOpen(),
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
@@ -80,8 +80,8 @@ export class ClientSession {
   }
 
   /** Whether the connection has closed. */
-  get over(): boolean {
-    return this.#session.over;
+  get isClosed(): boolean {
+    return this.#session.isClosed;
   }
 
   get silentMs(): number {
@@ -222,10 +222,10 @@ export class ClientSession {
   }
 
   #expireDeadlines(nowMs: number): number {
-    let nextMs = Number.POSITIVE_INFINITY;
+    let nextDeadlineAtMs = Number.POSITIVE_INFINITY;
     for (const [id, pending] of this.#requests) {
       if (pending.deadlineAtMs > nowMs) {
-        nextMs = Math.min(nextMs, pending.deadlineAtMs);
+        nextDeadlineAtMs = Math.min(nextDeadlineAtMs, pending.deadlineAtMs);
         continue;
       }
       this.#requests.delete(id);
@@ -234,10 +234,10 @@ export class ClientSession {
       failPending(pending, new WireError('deadlineExceeded', errorText, { mayHaveExecuted: true }));
     }
     for (const stream of [...this.#streams.values()]) {
-      if (stream.deadlineAtMs > nowMs) nextMs = Math.min(nextMs, stream.deadlineAtMs);
+      if (stream.deadlineAtMs > nowMs) nextDeadlineAtMs = Math.min(nextDeadlineAtMs, stream.deadlineAtMs);
       else stream.end.fail(new WireError('deadlineExceeded', 'the deadline passed'));
     }
-    return nextMs;
+    return nextDeadlineAtMs;
   }
 
   #onClosed(reason: string, wasAbrupt: boolean): void {

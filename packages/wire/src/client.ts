@@ -40,7 +40,7 @@ export function dialWire(context: WireContext, options: DialOptions): WireClient
 class Client implements WireClient {
   readonly #context: WireContext;
   readonly #options: DialOptions;
-  #nextAddress: number;
+  #nextAddressIndex: number;
   /** The address of the latest attempt to connect. */
   #address: Address | undefined;
   readonly #stopFollowing: () => void;
@@ -66,7 +66,7 @@ class Client implements WireClient {
   constructor(context: WireContext, options: DialOptions) {
     this.#context = context;
     this.#options = options;
-    this.#nextAddress = context.world.random.int(this.#attemptsPerRound);
+    this.#nextAddressIndex = context.world.random.int(this.#attemptsPerRound);
     this.#stopFollowing = onChange(options.addresses, () => this.#onAddressesChanged());
   }
 
@@ -219,10 +219,10 @@ class Client implements WireClient {
   async #dial(): Promise<void> {
     const { tls } = this.#options;
     const addresses = currentValueOf(this.#options.addresses);
-    const address = addresses[this.#nextAddress % addresses.length];
+    const address = addresses[this.#nextAddressIndex % addresses.length];
     this.#address = address;
     if (address === undefined || this.#closed) return;
-    this.#nextAddress = (this.#nextAddress + 1) % addresses.length;
+    this.#nextAddressIndex = (this.#nextAddressIndex + 1) % addresses.length;
     const controller = new AbortController();
     this.#dialController = controller;
     try {
@@ -264,8 +264,8 @@ class Client implements WireClient {
   #backoffMs(wasRefused: boolean): number {
     const round = Math.floor(this.#backoffFailures / this.#attemptsPerRound);
     const mayBeStarting = wasRefused && round <= limits.refusedRoundsMax;
-    const longestMs = mayBeStarting ? limits.refusedDelayMaxMs : limits.redialDelayMaxMs;
-    const ceilingMs = Math.min(longestMs, limits.redialDelayMinMs * 2 ** Math.min(round, 10));
+    const delayMaxMs = mayBeStarting ? limits.refusedDelayMaxMs : limits.redialDelayMaxMs;
+    const ceilingMs = Math.min(delayMaxMs, limits.redialDelayMinMs * 2 ** Math.min(round, 10));
     return this.#context.world.random.next() * ceilingMs;
   }
 
@@ -281,7 +281,7 @@ class Client implements WireClient {
   #startSession(connection: Connection): void {
     const openedAtMs = this.#context.world.clock.monotonicMs();
     const session: ClientSession = new ClientSession(this.#context, connection, this.#options, {
-      opened: () => this.#opened(session),
+      onOpen: () => this.#onOpened(session),
       onGoAway: () => this.#onGoAway(session),
       onClose: (reason, wasAbrupt) => {
         this.#closedAbruptly = wasAbrupt;
@@ -293,24 +293,24 @@ class Client implements WireClient {
     if (this.#closed) session.close(1000, 'done');
   }
 
-  #opened(session: ClientSession): void {
-    if (!this.#isListed()) {
-      this.#leaveUnlisted(session);
+  #onOpened(session: ClientSession): void {
+    if (!this.#isAddressConfigured()) {
+      this.#leaveRemovedServer(session);
       return;
     }
     this.#session = session;
     this.#dialFailures = 0;
     this.#queueSweepTimer?.cancel();
     this.#queueSweepTimer = undefined;
-    this.#options.opened?.();
+    this.#options.onOpen?.();
     for (const pending of this.#queuedCalls) {
-      if (session.over) return; // The remaining calls wait for the next connection.
+      if (session.isClosed) return; // The remaining calls wait for the next connection.
       this.#queuedCalls.delete(pending);
       session.send(pending);
     }
   }
 
-  #isListed(): boolean {
+  #isAddressConfigured(): boolean {
     const { host, port } = this.#address ?? {};
     return currentValueOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
   }
@@ -321,7 +321,7 @@ class Client implements WireClient {
    */
   #onAddressesChanged(): void {
     const isWaitingToDial = this.#redialTimer !== undefined || this.#address === undefined;
-    if (this.#session !== undefined && !this.#isListed()) this.#leaveUnlisted(this.#session);
+    if (this.#session !== undefined && !this.#isAddressConfigured()) this.#leaveRemovedServer(this.#session);
     else if (isWaitingToDial) this.#scheduleDial(0);
   }
 
@@ -329,11 +329,11 @@ class Client implements WireClient {
    * Disconnects from a server that was removed from the address list. The removal is planned, so it is not
    * reported as a lost connection.
    */
-  #leaveUnlisted(session: ClientSession): void {
+  #leaveRemovedServer(session: ClientSession): void {
     const text = `${session.peerName} is being removed from the cluster`;
     this.#session = undefined;
     this.#lastFailure = text;
-    this.#nextAddress = this.#context.world.random.int(this.#attemptsPerRound);
+    this.#nextAddressIndex = this.#context.world.random.int(this.#attemptsPerRound);
     this.#scheduleDial(0);
     session.retire();
     session.failStreams(new WireError('unavailable', text, { retryable: true }));
@@ -343,7 +343,7 @@ class Client implements WireClient {
   #onGoAway(session: ClientSession): void {
     if (this.#session !== session) return;
     this.#session = undefined;
-    this.#options.lost?.(session.peerName, 'leaving');
+    this.#options.onLost?.(session.peerName, 'leaving');
     this.#retryAfterFailure(`${session.peerName} stops`);
     session.retire();
   }
@@ -354,12 +354,12 @@ class Client implements WireClient {
     if (this.#session === session) {
       this.#session = undefined;
       const isUnresponsive = session.silentMs >= limits.silenceMaxMs;
-      if (!this.#closed) this.#options.lost?.(session.peerName, isUnresponsive ? 'silent' : 'cut');
+      if (!this.#closed) this.#options.onLost?.(session.peerName, isUnresponsive ? 'silent' : 'cut');
     }
     this.#options.onClose?.();
     if (wasRetired) return;
-    const livedMs = this.#context.world.clock.monotonicMs() - openedAtMs;
-    if (livedMs < limits.stableAfterMs) {
+    const lifetimeMs = this.#context.world.clock.monotonicMs() - openedAtMs;
+    if (lifetimeMs < limits.stableAfterMs) {
       this.#retryAfterFailure(reason);
       return;
     }

@@ -3,7 +3,7 @@
 
 import type { MessageCollector, MessageContent, Telemetry, Traceparent } from '@kubelab/telemetry';
 import type { Address, Identity, NetworkErrorCode, Page, TlsMaterial, World } from '@kubelab/world';
-import type { MayChange } from './changing.js';
+import type { MaybeLive } from './changing.js';
 
 /**
  * A message has a small structured `head` (msgpack) and a raw `payload`, which is sent and received without
@@ -153,7 +153,7 @@ export interface DialOptions {
    * exponential backoff and full jitter. If the connected server is taken off the list, its requests are
    * completed, its streams fail with `unavailable`, and the client continues with another one.
    */
-  readonly addresses: MayChange<readonly Address[]>;
+  readonly addresses: MaybeLive<readonly Address[]>;
   readonly tls: TlsMaterial;
   /** Name of the called component for links and traces, until it introduces itself. */
   readonly to: string;
@@ -175,9 +175,9 @@ export interface DialOptions {
    */
   readonly onRefused?: ((machine: string | undefined, hasTimedOut: boolean) => void) | undefined;
   /** Called after each connection, once the server has introduced itself. */
-  readonly opened?: (() => void) | undefined;
+  readonly onOpen?: (() => void) | undefined;
   /** Called when the connection for new requests is lost, unless this side closed it. */
-  readonly lost?: ((server: string, lossReason: ConnectionLoss) => void) | undefined;
+  readonly onLost?: ((server: string, lossReason: ConnectionLoss) => void) | undefined;
   /** Called when a connection has closed, for any reason. */
   readonly onClose?: (() => void) | undefined;
 }

@@ -12,36 +12,36 @@ const reasons: Readonly<Record<ConnectionLoss, string>> = {
 export class FailoverSteps {
   readonly #telemetry: Telemetry;
   readonly #subject: Subject<'link'>;
-  readonly #isUrgent: boolean;
+  readonly #failsOverImmediately: boolean;
   #lostServer: string | undefined;
 
   /**
-   * `kind` is the servers' component kind. `isUrgent`: the client looks for another server immediately, and
+   * `kind` is the servers' component kind. `failsOverImmediately`: the client looks for another server immediately, and
    * not only with its next request.
    */
-  constructor(telemetry: Telemetry, kind: string, { isUrgent }: { readonly isUrgent: boolean }) {
+  constructor(telemetry: Telemetry, serverKind: string, { failsOverImmediately }: { readonly failsOverImmediately: boolean }) {
     this.#telemetry = telemetry;
-    this.#subject = `link/${telemetry.instance}/${kind}`;
-    this.#isUrgent = isUrgent;
+    this.#subject = `link/${telemetry.instance}/${serverKind}`;
+    this.#failsOverImmediately = failsOverImmediately;
   }
 
-  lost(server: string, loss: ConnectionLoss): void {
+  recordLoss(server: string, loss: ConnectionLoss): void {
     if (this.#lostServer === server) return;
-    this.#lostServer = loss === 'silent' && !this.#isUrgent ? undefined : server;
+    this.#lostServer = loss === 'silent' && !this.#failsOverImmediately ? undefined : server;
     const value = formatSeconds(limits.quietMs + limits.silenceMaxMs);
-    const kubernetes = '45 s in client-go, 40 s for connections to etcd';
+    const kubernetesDefault = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.recordStep({
       kind: 'connection.lost',
       subject: this.#subject,
       // The etcd client fails over long before it closes an unresponsive connection, so its step only says
       // that the old connection closed.
-      text: `${loss === 'silent' && !this.#isUrgent ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[loss]}`,
+      text: `${loss === 'silent' && !this.#failsOverImmediately ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[loss]}`,
       causes: [{ ...failureCauseOf(server), inferred: loss === 'silent' ? true : undefined }],
       wait:
         loss === 'silent'
-          ? { setting: 'the fixed limit for silent connections', value, kubernetes, since: 'the last answer' }
+          ? { setting: 'the fixed limit for silent connections', value, kubernetes: kubernetesDefault, since: 'the last answer' }
           : undefined,
-      endsHere: this.#isUrgent ? undefined : true,
+      endsHere: this.#failsOverImmediately ? undefined : true,
     });
   }
 

@@ -99,7 +99,7 @@ export class FrameBatch {
   #parts: Uint8Array[] = [];
   #bytes = 0;
   /** The previous frame, if it can be repeated. */
-  #latest: StreamMessageFrame | undefined;
+  #previousFrame: StreamMessageFrame | undefined;
 
   get isEmpty(): boolean {
     return this.#bytes === 0;
@@ -114,10 +114,10 @@ export class FrameBatch {
    * too large; nothing is added then.
    */
   add(frame: Frame): number {
-    const latest = this.#latest;
-    this.#latest = frame.type === 'streamMessage' ? frame : undefined;
-    if (latest !== undefined && this.#latest !== undefined && hasSameContent(latest, this.#latest))
-      return this.#addRepeatFrame(this.#latest.id);
+    const previousFrame = this.#previousFrame;
+    this.#previousFrame = frame.type === 'streamMessage' ? frame : undefined;
+    if (previousFrame !== undefined && this.#previousFrame !== undefined && hasSameContent(previousFrame, this.#previousFrame))
+      return this.#addRepeatFrame(this.#previousFrame.id);
     return this.#addFullFrame(frame);
   }
 
@@ -174,7 +174,7 @@ export class FrameBatch {
     const parts = this.#parts;
     this.#parts = [];
     this.#bytes = 0;
-    this.#latest = undefined;
+    this.#previousFrame = undefined;
     return parts;
   }
 
@@ -275,14 +275,14 @@ export function* decodeFrames(data: Uint8Array): Generator<ReceivedFrame, void, 
   const buffer = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (buffer.byteLength === 0) throw new ProtocolError('a message without a frame');
   let offset = 0;
-  let latest: Frame | undefined;
+  let previousFrame: Frame | undefined;
   while (offset < buffer.byteLength) {
     if (offset + 5 > buffer.byteLength) throw new ProtocolError('frame too short');
     const end = offset + 4 + buffer.readUInt32LE(offset);
     if (end > buffer.byteLength || end < offset + 5)
       throw new ProtocolError('a frame that does not match its length field');
-    latest = new FrameReader(buffer, offset + 4, end).readFrame(latest);
-    yield { frame: latest, bytes: end - offset };
+    previousFrame = new FrameReader(buffer, offset + 4, end).readFrame(previousFrame);
+    yield { frame: previousFrame, bytes: end - offset };
     offset = end;
   }
 }
@@ -306,22 +306,22 @@ class FrameReader extends ByteReader {
         const deadlineMs = deadline === noDeadline ? Number.POSITIVE_INFINITY : deadline;
         const method = this.text();
         const trace = this.#trace();
-        return { type, id, method, message: this.#message(), deadlineMs, trace };
+        return { type, id, method, message: this.#readMessage(), deadlineMs, trace };
       }
       case 'response':
-        return { type, id: this.uint(), message: this.#message() };
+        return { type, id: this.uint(), message: this.#readMessage() };
       case 'error':
       case 'streamFail':
         return { type, id: this.uint(), error: this.#readError() };
       case 'streamMessage': {
         const id = this.uint();
         const trace = this.#trace();
-        return { type, id, message: this.#message(), trace };
+        return { type, id, message: this.#readMessage(), trace };
       }
       case 'datagram': {
         const method = this.text();
         const trace = this.#trace();
-        return { type, method, message: this.#message(), trace };
+        return { type, method, message: this.#readMessage(), trace };
       }
       default:
         return this.#requireEnd(this.#readControlFrame(type));
@@ -375,7 +375,7 @@ class FrameReader extends ByteReader {
     }
   }
 
-  #message(): Message {
+  #readMessage(): Message {
     const head = this.#readHead();
     const { buffer, byteOffset } = this.buffer;
     const payload =

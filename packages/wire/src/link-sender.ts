@@ -19,7 +19,7 @@ export interface FrameInfo {
    * datagram: may be lost, duplicated and reordered. single: may be lost. ordered:
    * its loss breaks the connection.
    */
-  readonly nature: 'datagram' | 'single' | 'ordered';
+  readonly delivery: 'datagram' | 'single' | 'ordered';
   /** The ID of the exchange (a request or a stream) that the frame belongs to. */
   readonly exchangeId: number | undefined;
 }
@@ -66,7 +66,7 @@ export class LinkSender {
    * Whether there is no fault and nothing waits. Frames can then be sent
    * directly without changing their order.
    */
-  isClear(to: string): boolean {
+  canSendDirectly(to: string): boolean {
     return !this.#isDroppingAll && this.#delayedFrames.length === 0 && !this.#links.isFaulty(to);
   }
 
@@ -74,7 +74,7 @@ export class LinkSender {
     const fault = this.#links.faultFor(info.to, info.kind);
     if (this.#isDroppingAll) return;
     if (fault?.blocked === true) this.#block(fault, info);
-    else if (info.nature === 'datagram') this.#sendDatagram(parts, fault);
+    else if (info.delivery === 'datagram') this.#sendDatagram(parts, fault);
     else if (fault === undefined && this.#delayedFrames.length === 0) this.#connection.send(parts);
     else this.#enqueue(parts, fault, info.exchangeId);
   }
@@ -91,8 +91,8 @@ export class LinkSender {
    * sides notice. If only some kinds are blocked, independent frames are lost individually; losing a frame of
    * a stream breaks the connection.
    */
-  #block(fault: LinkFault, { nature }: FrameInfo): void {
-    if (nature === 'datagram' || (nature === 'single' && fault.kinds !== undefined)) return;
+  #block(fault: LinkFault, { delivery }: FrameInfo): void {
+    if (delivery === 'datagram' || (delivery === 'single' && fault.kinds !== undefined)) return;
     this.#isDroppingAll = true;
     this.stop();
     const disconnect = () => this.#connection.close(closeCodes.goingAway, 'the link is blocked');
@@ -112,7 +112,7 @@ export class LinkSender {
       nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
     const releaseAtMs = Math.max(predecessor?.releaseAtMs ?? 0, dueAtMs);
     // A frame that only waits for its own exchange delays no other exchange.
-    const item = {
+    const delayedFrame = {
       parts,
       bytes,
       releaseAtMs,
@@ -120,7 +120,7 @@ export class LinkSender {
       delaysOnlyItsExchange: fault === undefined ? predecessor?.delaysOnlyItsExchange === true : isKindSpecific,
     };
     const insertIndex = this.#delayedFrames.findLastIndex((queued) => queued.releaseAtMs <= releaseAtMs) + 1;
-    this.#delayedFrames.splice(insertIndex, 0, item);
+    this.#delayedFrames.splice(insertIndex, 0, delayedFrame);
     this.#delayedBytes += bytes;
     if (insertIndex === 0) this.#scheduleRelease(releaseAtMs);
   }
@@ -156,8 +156,8 @@ export class LinkSender {
     if (transmitMs === undefined) return;
     const copyCount = random.next() < (fault.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copyCount; copy += 1) {
-      const late = copy > 0 || random.next() < (fault.reorderRate ?? 0) ? random.int(reorderDelayMs) : 0;
-      const delayMs = transmitMs + this.#delayMs(fault) + late;
+      const extraDelayMs = copy > 0 || random.next() < (fault.reorderRate ?? 0) ? random.int(reorderDelayMs) : 0;
+      const delayMs = transmitMs + this.#delayMs(fault) + extraDelayMs;
       const deliver = () => this.#connection.send(parts, { datagram: true });
       if (delayMs === 0) deliver();
       else this.#world.timers.setTimeout(deliver, delayMs);
@@ -180,12 +180,12 @@ export class LinkSender {
   /** The retransmission delay: over TCP, packet loss shows up as latency. */
   #retransmissionMs(fault: LinkFault | undefined): number {
     const lossRate = fault?.lossRate ?? 0;
-    let lateMs = 0;
+    let totalDelayMs = 0;
     for (let attempt = 0; attempt < retransmitsMax && lossRate > 0; attempt += 1) {
       if (this.#world.random.next() >= lossRate) break;
-      lateMs += retransmitMs * 2 ** attempt;
+      totalDelayMs += retransmitMs * 2 ** attempt;
     }
-    return lateMs;
+    return totalDelayMs;
   }
 
   #delayMs(fault: LinkFault | undefined): number {

@@ -42,19 +42,19 @@ function matchesKind(kind: string, kindPrefix: string): boolean {
  * kept if only some kinds are affected.
  */
 function combineFaults(linkFaults: readonly LinkFault[], kind: string): LinkFault | undefined {
-  const matching = linkFaults.filter(
+  const matchingFaults = linkFaults.filter(
     ({ kinds }) => kinds === undefined || kinds.some((kindPrefix) => matchesKind(kind, kindPrefix)),
   );
-  const [firstFault, ...otherFaults] = matching;
+  const [firstFault, ...otherFaults] = matchingFaults;
   if (firstFault === undefined || otherFaults.length === 0) return firstFault;
-  const sum = (field: 'delayMs' | 'jitterMs') => matching.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
+  const sum = (field: 'delayMs' | 'jitterMs') => matchingFaults.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
   const combinedRate = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
-    1 - matching.reduce((unaffected, fault) => unaffected * (1 - (fault[field] ?? 0)), 1);
-  const bandwidths = matching.flatMap(({ bandwidthBytesPerSecond: rate }) =>
+    1 - matchingFaults.reduce((unaffected, fault) => unaffected * (1 - (fault[field] ?? 0)), 1);
+  const bandwidths = matchingFaults.flatMap(({ bandwidthBytesPerSecond: rate }) =>
     rate === undefined ? [] : [rate],
   );
-  const blockingFaults = matching.filter(({ blocked }) => blocked === true);
-  const affectsAllKinds = (blockingFaults.length > 0 ? blockingFaults : matching).some(({ kinds }) => kinds === undefined);
+  const blockingFaults = matchingFaults.filter(({ blocked }) => blocked === true);
+  const affectsAllKinds = (blockingFaults.length > 0 ? blockingFaults : matchingFaults).some(({ kinds }) => kinds === undefined);
   return {
     blocked: blockingFaults.length > 0,
     delayMs: sum('delayMs'),

@@ -25,14 +25,14 @@ export interface Timeout {
  */
 export class ResponseTime {
   readonly #world: QueryWorld;
-  readonly #observed: ObservedTime;
+  readonly #observedTime: ObservedTime;
   readonly #startedAtMs: number;
   #observedMs = 0;
   #countedMs = 0;
 
   constructor(world: QueryWorld) {
     this.#world = world;
-    this.#observed = new ObservedTime(world.clock, 2 * tickMs);
+    this.#observedTime = new ObservedTime(world.clock, 2 * tickMs);
     this.#startedAtMs = world.clock.monotonicMs();
   }
 
@@ -40,7 +40,7 @@ export class ResponseTime {
   async tick(): Promise<number> {
     await this.#world.timers.sleep(tickMs);
     const slowdown = await currentSlowdown(this.#world);
-    const observedMs = this.#observed.look();
+    const observedMs = this.#observedTime.sample();
     this.#countedMs += (observedMs - this.#observedMs) / slowdown;
     this.#observedMs = observedMs;
     return this.#countedMs;

@@ -11,7 +11,7 @@ import { type QueryWorld, queryTimeoutMs, ResponseTime } from './query-timeout.j
  */
 
 /** `isDown` is called only if the component has not connected within this time. */
-const lookupAfterMs = 150;
+const downCheckAfterMs = 150;
 
 export interface QueryTarget {
   readonly name: string;
@@ -104,15 +104,15 @@ async function waitForFailureReason(
   signal: AbortSignal,
 ): Promise<MissingComponent['reason']> {
   const timer = new ResponseTime(world);
-  let lookup: Promise<boolean> | undefined;
+  let downCheck: Promise<boolean> | undefined;
   for (let countedMs = await timer.tick(); !signal.aborted; countedMs = await timer.tick()) {
     if (!client.connected) {
       if (client.dialError === 'tls')
         throw new WireError('unauthenticated', 'a certificate was not accepted');
       if (client.dialError !== undefined && client.dialError !== 'timeout') return 'down';
-      if (countedMs >= lookupAfterMs) lookup ??= isDown?.(name);
+      if (countedMs >= downCheckAfterMs) downCheck ??= isDown?.(name);
       // The race reads the lookup's result without waiting for it.
-      if (await Promise.race([lookup, false])) return 'down';
+      if (await Promise.race([downCheck, false])) return 'down';
     }
     if (countedMs < (client.connected ? connectedTimeoutMs : timeoutMs)) continue;
     const { isOverloaded, waitedMs } = timer.timeout();

@@ -17,7 +17,7 @@ import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
 import { StreamEnd, streamPort } from './stream.js';
 
 /** All methods of a listener with their services. */
-export interface Methods {
+export interface MethodTable {
   readonly unary: ReadonlyMap<string, { readonly handler: UnaryHandler; readonly service: WireService }>;
   readonly stream: ReadonlyMap<string, { readonly handler: StreamHandler; readonly service: WireService }>;
   readonly datagram: ReadonlyMap<
@@ -72,7 +72,7 @@ class ServerCall implements RequestContext {
 /** The server's side of one client connection, with its requests and streams. */
 export class ServerSession {
   readonly #context: WireContext;
-  readonly #methods: Methods;
+  readonly #methods: MethodTable;
   readonly #session: Session;
   readonly #onClosed: () => void;
   readonly #requests = new Map<number, ServerCall>();
@@ -82,12 +82,12 @@ export class ServerSession {
   >();
   #isDraining = false;
 
-  constructor(context: WireContext, connection: Connection, methods: Methods, onClosed: () => void) {
+  constructor(context: WireContext, connection: Connection, methods: MethodTable, onClosed: () => void) {
     this.#context = context;
     this.#methods = methods;
     this.#onClosed = onClosed;
     this.#session = new Session(context, connection, connection.peer.commonName, {
-      opened: () => undefined,
+      onOpen: () => undefined,
       onFrame: (frame) => this.#onFrame(frame),
       onClose: () => this.#handleClose(),
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
@@ -238,7 +238,7 @@ export class ServerSession {
       await handler(end, message, call);
       end.end();
     } catch (failure) {
-      if (!end.over) end.fail(this.#wireError(failure, call));
+      if (!end.isFinished) end.fail(this.#wireError(failure, call));
     }
   }
 
@@ -298,15 +298,15 @@ export class ServerSession {
   }
 
   #expireDeadlines(nowMs: number): number {
-    let nextMs = Number.POSITIVE_INFINITY;
-    const isLate = ({ deadlineAtMs }: ServerCall): boolean => {
-      if (deadlineAtMs > nowMs) nextMs = Math.min(nextMs, deadlineAtMs);
+    let nextDeadlineAtMs = Number.POSITIVE_INFINITY;
+    const checkExpired = ({ deadlineAtMs }: ServerCall): boolean => {
+      if (deadlineAtMs > nowMs) nextDeadlineAtMs = Math.min(nextDeadlineAtMs, deadlineAtMs);
       return deadlineAtMs <= nowMs;
     };
-    for (const call of this.#requests.values()) if (isLate(call)) call.abort(deadlineError());
+    for (const call of this.#requests.values()) if (checkExpired(call)) call.abort(deadlineError());
     for (const stream of [...this.#streams.values()])
-      if (isLate(stream.call)) stream.end.fail(deadlineError());
-    return nextMs;
+      if (checkExpired(stream.call)) stream.end.fail(deadlineError());
+    return nextDeadlineAtMs;
   }
 
   #handleClose(): void {

@@ -7,7 +7,7 @@ import {
   type WireService,
 } from './contract.js';
 import { limits } from './limits.js';
-import { type Methods, ServerSession } from './server-session.js';
+import { type MethodTable, ServerSession } from './server-session.js';
 
 const closeGraceMsDefault = 1_000;
 const closePollMs = 10;
@@ -17,10 +17,10 @@ const closePollMs = 10;
  * HTTPS endpoints, such as /metrics.
  */
 export async function serveWire(context: WireContext, options: ServeOptions): Promise<WireServer> {
-  const methods: Methods = {
-    unary: methodMap(options.services, (service) => service.unary),
-    stream: methodMap(options.services, (service) => service.stream),
-    datagram: methodMap(options.services, (service) => service.datagram),
+  const methods: MethodTable = {
+    unary: buildMethodMap(options.services, (service) => service.unary),
+    stream: buildMethodMap(options.services, (service) => service.stream),
+    datagram: buildMethodMap(options.services, (service) => service.datagram),
   };
   const sessions = new Set<ServerSession>();
   let isDraining = false;
@@ -68,16 +68,16 @@ async function pageOf(
   }
 }
 
-function methodMap<H>(
+function buildMethodMap<H>(
   services: readonly WireService[],
   pick: (service: WireService) => Readonly<Record<string, H>> | undefined,
 ) {
-  const map = new Map<string, { handler: H; service: WireService }>();
+  const methodsByName = new Map<string, { handler: H; service: WireService }>();
   for (const service of services) {
     for (const [method, handler] of Object.entries(pick(service) ?? {})) {
-      if (map.has(method)) throw new Error(`two services have a method ${method}`);
-      map.set(method, { handler, service });
+      if (methodsByName.has(method)) throw new Error(`two services have a method ${method}`);
+      methodsByName.set(method, { handler, service });
     }
   }
-  return map;
+  return methodsByName;
 }

@@ -8,7 +8,7 @@ import { type FrameInfo, LinkSender } from './link-sender.js';
 
 export interface SessionHandlers {
   /** The other side has introduced itself. No other frame arrives before that. */
-  opened(): void;
+  onOpen(): void;
   /** Receives all frames except hello, ping and pong, in order. Throws ProtocolError for an invalid one. */
   onFrame(frame: Frame): void;
   /**
@@ -59,7 +59,7 @@ export function responseLabel({ kind, key, trace }: FrameLabel, outcome: string)
   return { kind: `${kind} ${outcome}`, key, trace };
 }
 
-function natureOf(type: Frame['type']): FrameInfo['nature'] {
+function deliveryOf(type: Frame['type']): FrameInfo['delivery'] {
   return type === 'datagram' ? 'datagram' : unaryFrameTypes.has(type) ? 'single' : 'ordered';
 }
 
@@ -102,7 +102,7 @@ export class Session {
   }
 
   /** Whether the session has closed. */
-  get over(): boolean {
+  get isClosed(): boolean {
     return this.#isClosed;
   }
 
@@ -158,7 +158,7 @@ export class Session {
     // Read before sending, so that no reply is dated earlier if this process is preempted.
     const timeMs = this.#context.telemetry.messages.nowMs();
     const bytes =
-      frame.type !== 'datagram' && this.#sender.isClear(this.peerName)
+      frame.type !== 'datagram' && this.#sender.canSendDirectly(this.peerName)
         ? this.#addToBatch(frame)
         : this.#sendUnbatched(frame, label);
     if (label !== undefined) this.#recordMessage('send', frame, label, bytes, timeMs);
@@ -167,8 +167,8 @@ export class Session {
   }
 
   #addToBatch(frame: Frame): number {
-    const large = 'message' in frame && frame.message.payload.byteLength > limits.batchBytesMax;
-    if (large) this.#flush();
+    const isLarge = 'message' in frame && frame.message.payload.byteLength > limits.batchBytesMax;
+    if (isLarge) this.#flush();
     const bytes = this.#batch.add(frame);
     if (this.#batch.bytes > limits.batchBytesMax) this.#flush();
     else if (!this.#isFlushScheduled) {
@@ -188,8 +188,8 @@ export class Session {
     const bytes = this.#batch.add(frame);
     const kind = label?.kind ?? frame.type;
     const exchangeId = 'id' in frame ? frame.id : undefined;
-    const nature = natureOf(frame.type);
-    this.#sender.send(this.#batch.take(), { to: this.peerName, kind, nature, exchangeId });
+    const delivery = deliveryOf(frame.type);
+    this.#sender.send(this.#batch.take(), { to: this.peerName, kind, delivery, exchangeId });
     return bytes;
   }
 
@@ -286,8 +286,8 @@ export class Session {
     this.peerName = name;
     const { journal } = this.#context.telemetry;
     // Only the names of components end in a number, as in `apiserver-0`.
-    if (journal.isKept && /-\d+$/.test(name)) this.#savedMessages = new SavedMessages(journal);
-    this.#handlers.opened();
+    if (journal.isEnabled && /-\d+$/.test(name)) this.#savedMessages = new SavedMessages(journal);
+    this.#handlers.onOpen();
   }
 
   #onClosed(code: number, reason: string): void {

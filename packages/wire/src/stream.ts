@@ -64,7 +64,7 @@ export class StreamEnd implements WireStream {
   }
 
   /** Whether both directions have ended or the stream has failed. */
-  get over(): boolean {
+  get isFinished(): boolean {
     return this.#failure !== undefined || (this.#endSent && this.#inboxClosed);
   }
 
@@ -74,7 +74,7 @@ export class StreamEnd implements WireStream {
   }
 
   send(message: Message, options?: { readonly trace?: CallOptions['trace'] }): boolean {
-    if (this.over || this.#endQueued) return false;
+    if (this.isFinished || this.#endQueued) return false;
     this.#queue.push({ message, trace: options?.trace });
     this.#queuedBytes += creditCostOf(message);
     this.#flush();
@@ -85,31 +85,31 @@ export class StreamEnd implements WireStream {
   }
 
   writable(): Promise<void> {
-    if (this.over || this.#queuedBytes === 0) return Promise.resolve();
+    if (this.isFinished || this.#queuedBytes === 0) return Promise.resolve();
     return new Promise((resolve) => this.#writableWaiters.push(resolve));
   }
 
   end(): void {
-    if (this.over || this.#endQueued) return;
+    if (this.isFinished || this.#endQueued) return;
     this.#endQueued = true;
     this.#flush();
   }
 
   fail(error: WireError): void {
-    if (this.over) return;
+    if (this.isFinished) return;
     this.#port?.sendFail(error);
     this.failLocally(error);
   }
 
   /** Called when the other side failed the stream, or the connection broke. Sends nothing. */
   failLocally(error: WireError): void {
-    if (this.over) return;
+    if (this.isFinished) return;
     this.#failure = error;
     this.#finish();
   }
 
   receive(message: Message, trace: CallOptions['trace']): void {
-    if (this.over || this.#inboxClosed) return;
+    if (this.isFinished || this.#inboxClosed) return;
     this.#deliver({ trace, ...message });
     if (this.#unreadBytes > 2 * limits.streamWindowBytes + limits.messageBytesMax)
       throw new ProtocolError('more was sent on a stream than was granted');
@@ -127,10 +127,10 @@ export class StreamEnd implements WireStream {
   }
 
   receiveEnd(): void {
-    if (this.over) return;
+    if (this.isFinished) return;
     this.#inboxClosed = true;
     for (const reader of this.#readers.splice(0)) reader.resolve({ value: undefined, done: true });
-    if (this.over) this.#finish();
+    if (this.isFinished) this.#finish();
   }
 
   receiveGrant(bytes: number): void {
@@ -165,14 +165,14 @@ export class StreamEnd implements WireStream {
 
   #grantCreditFor(message: Message): void {
     this.#ungrantedBytes += creditCostOf(message);
-    if (this.#ungrantedBytes < limits.streamWindowBytes / 4 || this.over) return;
+    if (this.#ungrantedBytes < limits.streamWindowBytes / 4 || this.isFinished) return;
     this.#port?.grantCredit(this.#ungrantedBytes);
     this.#ungrantedBytes = 0;
   }
 
   #flush(): void {
     const port = this.#port;
-    if (port === undefined || this.over) return;
+    if (port === undefined || this.isFinished) return;
     let sent = 0;
     for (; sent < this.#queue.length && this.#creditBytes > 0; sent += 1) {
       const queuedItem = this.#queue[sent];
@@ -194,7 +194,7 @@ export class StreamEnd implements WireStream {
     if (!this.#endQueued || this.#endSent) return;
     this.#endSent = true;
     port.sendEnd();
-    if (this.over) this.#finish();
+    if (this.isFinished) this.#finish();
   }
 
   #finish(): void {
@@ -212,11 +212,11 @@ export class StreamEnd implements WireStream {
 export function streamPort(
   session: Session,
   id: number,
-  label: (message: Message, trace: string | undefined) => FrameLabel,
+  labelMessage: (message: Message, trace: string | undefined) => FrameLabel,
 ): StreamPort {
   return {
     sendMessage: (message, trace) =>
-      session.send({ type: 'streamMessage', id, message, trace }, label(message, trace)),
+      session.send({ type: 'streamMessage', id, message, trace }, labelMessage(message, trace)),
     sendEnd: () => session.send({ type: 'streamEnd', id }),
     sendFail: (error) => session.sendFailure({ type: 'streamFail', id, error }),
     grantCredit: (bytes) => session.send({ type: 'window', id, bytes }),

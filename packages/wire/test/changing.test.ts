@@ -4,11 +4,11 @@ import { LiveValue, currentValueOf, mapLiveValue, noBytes, PerEntry, type WireSe
 import { SimulatedHosts } from './two-hosts.js';
 
 const emptyMessage = { head: {}, payload: noBytes };
-const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
+const addressesOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
 
 t.test('listeners are notified only of changed values, also through a derived value', async (t) => {
   const liveList = new LiveValue(['a']);
-  const length = mapLiveValue(liveList, (names) => names.length);
+  const liveLength = mapLiveValue(liveList, (names) => names.length);
   const notifications: string[][] = [];
   const stop = liveList.onChange((names) => notifications.push(names));
   liveList.set(['a']);
@@ -16,7 +16,7 @@ t.test('listeners are notified only of changed values, also through a derived va
   stop();
   liveList.set([]);
   t.strictSame(notifications, [['a', 'b']]);
-  t.equal(currentValueOf(length), 0);
+  t.equal(currentValueOf(liveLength), 0);
 });
 
 t.test("an entry's resource is reused until its entry changes or is removed", async (t) => {
@@ -46,21 +46,21 @@ t.test('a client fails over without losing requests when its server is unlisted'
   const hosts = new SimulatedHosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await serve(hosts, name);
-    const addresses = new LiveValue(listOf('a'));
-    const client = hosts.dial(hosts.createHost('client'), [], { addresses, lost: () => t.fail('no loss') });
+    const addresses = new LiveValue(addressesOf('a'));
+    const client = hosts.dial(hosts.createHost('client'), [], { addresses, onLost: () => t.fail('no loss') });
     const requestServerName = async () => (await client.request('name', emptyMessage)).head;
     t.equal(await requestServerName(), 'a');
-    addresses.set(listOf('b', 'a'));
+    addresses.set(addressesOf('b', 'a'));
     t.equal(await requestServerName(), 'a', 'the client stays connected while its server is still listed');
     const stream = client.openStream('endless', emptyMessage, { deadlineMs: Number.POSITIVE_INFINITY });
-    const inFlight = requestServerName();
-    addresses.set(listOf('b'));
+    const inFlightRequest = requestServerName();
+    addresses.set(addressesOf('b'));
     await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
-    t.strictSame(await Promise.all([inFlight, requestServerName()]), ['a', 'b']);
+    t.strictSame(await Promise.all([inFlightRequest, requestServerName()]), ['a', 'b']);
     addresses.set([]);
     const queuedRequest = requestServerName();
     await hosts.createHost('client').world.timers.sleep(1_000);
-    addresses.set(listOf('c'));
+    addresses.set(addressesOf('c'));
     t.equal(await queuedRequest, 'c');
   });
 });
@@ -69,9 +69,9 @@ t.test('a connection that is being opened to a removed server is not used', asyn
   const hosts = new SimulatedHosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b']) await serve(hosts, name);
-    const addresses = new LiveValue(listOf('a'));
+    const addresses = new LiveValue(addressesOf('a'));
     const client = hosts.dial(hosts.createHost('client'), [], { addresses });
-    addresses.set(listOf('b'));
+    addresses.set(addressesOf('b'));
     t.equal((await client.request('name', emptyMessage)).head, 'b');
   });
 });

@@ -15,29 +15,29 @@ const encode = (...frames: readonly Frame[]): Uint8Array => {
 };
 const decode = (bytes: Uint8Array) => [...decodeFrames(bytes)].map(({ frame }) => frame);
 const arbitraryHead = fc.oneof(fc.constant(null), fc.boolean(), fc.integer(), fc.string(), fc.array(fc.integer()));
-const messages = fc.record({ head: arbitraryHead, payload: fc.uint8Array({ maxLength: 64 }) });
-const ids = fc.integer({ min: 1, max: 2 ** 40 });
+const arbitraryMessage = fc.record({ head: arbitraryHead, payload: fc.uint8Array({ maxLength: 64 }) });
+const arbitraryId = fc.integer({ min: 1, max: 2 ** 40 });
 const traces = fc.option(fc.stringMatching(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/), { nil: undefined });
 const arbitraryDeadline = fc.oneof(fc.integer({ min: 0, max: 1e9 }), fc.constant(Number.POSITIVE_INFINITY));
 const arbitraryFrame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
     type: fc.constantFrom('request' as const, 'streamOpen' as const),
-    id: ids,
+    id: arbitraryId,
     method: fc.string(),
-    message: messages,
+    message: arbitraryMessage,
     deadlineMs: arbitraryDeadline,
     trace: traces,
   }),
-  fc.record({ type: fc.constant('response' as const), id: ids, message: messages }),
-  fc.record({ type: fc.constant('streamMessage' as const), id: ids, message: messages, trace: traces }),
+  fc.record({ type: fc.constant('response' as const), id: arbitraryId, message: arbitraryMessage }),
+  fc.record({ type: fc.constant('streamMessage' as const), id: arbitraryId, message: arbitraryMessage, trace: traces }),
   fc.record({
     type: fc.constant('datagram' as const),
     method: fc.string(),
-    message: messages,
+    message: arbitraryMessage,
     trace: traces,
   }),
-  fc.record({ type: fc.constant('window' as const), id: ids, bytes: fc.integer({ min: 1, max: 2 ** 21 }) }),
-  fc.record({ type: fc.constantFrom('cancel' as const, 'streamEnd' as const), id: ids }),
+  fc.record({ type: fc.constant('window' as const), id: arbitraryId, bytes: fc.integer({ min: 1, max: 2 ** 21 }) }),
+  fc.record({ type: fc.constantFrom('cancel' as const, 'streamEnd' as const), id: arbitraryId }),
   fc.record({ type: fc.constantFrom('ping' as const, 'pong' as const, 'goAway' as const) }),
 );
 
@@ -52,20 +52,20 @@ t.test('frames are decoded as they were encoded, however many are sent together'
 
 t.test('large payloads are not copied, and keep their order in the batch', async (t) => {
   const small = { type: 'response', id: 1, message: { head: 'a', payload: new Uint8Array([1, 2]) } } as const;
-  const large = {
+  const largeFrame = {
     type: 'response',
     id: 2,
     message: { head: null, payload: new Uint8Array(20_000).fill(7) },
   } as const;
   const batch = new FrameBatch();
-  for (const frame of [small, large, small]) batch.add(frame);
+  for (const frame of [small, largeFrame, small]) batch.add(frame);
   const size = batch.bytes;
   const parts = batch.take();
-  t.ok(parts.includes(large.message.payload));
+  t.ok(parts.includes(largeFrame.message.payload));
   t.equal(batch.bytes, 0);
   const bytes = new Uint8Array(Buffer.concat(parts));
   t.equal(bytes.byteLength, size);
-  t.strictSame(decode(bytes), [small, large, small]);
+  t.strictSame(decode(bytes), [small, largeFrame, small]);
 });
 
 t.test('a message for many streams is sent once, and decoded to one object', async (t) => {

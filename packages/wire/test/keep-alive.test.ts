@@ -20,8 +20,8 @@ t.test('clients that start at different times align their pings, and never ping 
     return pingTimes;
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });
-  const moments = pings.map((times) => new Set(times.map((ms) => ms % 250)));
-  t.strictSame(new Set(moments.flatMap((offsets) => [...offsets])).size, 1, 'all pings fall on the same 250 ms grid');
+  const gridOffsets = pings.map((times) => new Set(times.map((ms) => ms % 250)));
+  t.strictSame(new Set(gridOffsets.flatMap((offsets) => [...offsets])).size, 1, 'all pings fall on the same 250 ms grid');
   for (const times of pings) {
     const gapsMs = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(

@@ -2,7 +2,7 @@ import t from 'tap';
 import { createLinks, type Message, type WireService } from '../src/index.js';
 import { SimulatedHosts } from './two-hosts.js';
 
-const message = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
+const buildMessage = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */
 const echoService: WireService = { unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest } };
 
@@ -37,12 +37,12 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
   await hosts.run(async () => {
     await hosts.serve(serverHost, [echoService]);
     const client = hosts.dial(clientHost, ['a']);
-    await client.request('quick', message(0));
+    await client.request('quick', buildMessage(0));
     clientHost.links.set('a', { bandwidthBytesPerSecond: 10_000 });
     const startedAtMs = hosts.simulation.nowMs;
     const completionSeconds: unknown[] = [];
     const sendRequest = async (n: number) => {
-      await client.request('quick', message(n, 5_000));
+      await client.request('quick', buildMessage(n, 5_000));
       completionSeconds.push([n, Math.round((hosts.simulation.nowMs - startedAtMs) / 100) / 10]);
     };
     await Promise.all([sendRequest(1), sendRequest(2), sendRequest(3)]);
@@ -53,7 +53,7 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
     ]);
     clientHost.links.clear();
     const healedAtMs = hosts.simulation.nowMs;
-    await client.request('quick', message(4, 5_000));
+    await client.request('quick', buildMessage(4, 5_000));
     t.ok(hosts.simulation.nowMs - healedAtMs < 50, 'no delay after the link is healed');
   });
 });
@@ -64,17 +64,17 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
   await hosts.run(async () => {
     await hosts.serve(serverHost, [echoService]);
     const client = hosts.dial(clientHost, ['a']);
-    await client.request('quick', message(0));
+    await client.request('quick', buildMessage(0));
     clientHost.links.set('a', { delayMs: 1_000, kinds: ['slow'] });
-    const order: unknown[] = [];
+    const responseOrder: unknown[] = [];
     const sendRequest = async (method: string) =>
-      order.push((await client.request(method, message(method))).head);
+      responseOrder.push((await client.request(method, buildMessage(method))).head);
     await Promise.all([sendRequest('slow'), sendRequest('quick')]);
-    t.strictSame(order, ['quick', 'slow']);
+    t.strictSame(responseOrder, ['quick', 'slow']);
     clientHost.links.set('a', { delayMs: 1_000 });
     const startedAtMs = hosts.simulation.nowMs;
     await Promise.all([sendRequest('slow'), sendRequest('quick')]);
-    t.strictSame(order.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
+    t.strictSame(responseOrder.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
     t.ok(hosts.simulation.nowMs - startedAtMs >= 1_000);
   });
 });
@@ -97,12 +97,12 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
   await hosts.run(async () => {
     await hosts.serve(serverHost, [{ ...echoService, stream: streamHandlers, datagram }]);
     const client = hosts.dial(clientHost, ['a']);
-    await client.request('quick', message(0));
+    await client.request('quick', buildMessage(0));
     clientHost.links.set('a', { lossRate: 0.3 });
-    const stream = client.openStream('flow', message('begin'));
+    const stream = client.openStream('flow', buildMessage('begin'));
     for (let n = 0; n < 40; n += 1) {
-      stream.send(message(n));
-      client.sendDatagram('tick', message(n));
+      stream.send(buildMessage(n));
+      client.sendDatagram('tick', buildMessage(n));
     }
     stream.end();
     for await (const _nothing of stream);

@@ -14,14 +14,14 @@ const { root } = protobufjs.parse(`syntax = "proto3";
 root.resolveAll();
 const referenceType = root.lookupType('List');
 
-const item = own.message({
+const itemCodec = own.message({
   name: own.text(1),
   data: own.bytes(2),
   flag: own.bool(3),
   count: own.int(16),
   id: own.int64(3000),
 });
-const listCodec = own.message({ items: own.many(1, () => item), numbers: own.manyInts(2) });
+const listCodec = own.message({ items: own.messageList(1, () => itemCodec), numbers: own.intList(2) });
 
 const arbitraryList = fc.record({
   items: fc.array(

@@ -6,7 +6,7 @@ import t from 'tap';
 import { limits, type Message, noBytes, WireError, type WireService, type WireStream } from '../src/index.js';
 import { SimulatedHosts } from './two-hosts.js';
 
-const message = (head: unknown, payload = noBytes): Message => ({ head, payload });
+const buildMessage = (head: unknown, payload = noBytes): Message => ({ head, payload });
 const echoService: WireService = { unary: { echo: (request) => request } };
 
 t.test('responses that arrive out of order are matched to their requests', async (t) => {
@@ -24,7 +24,7 @@ t.test('responses that arrive out of order are matched to their requests', async
     await hosts.serve(a, [slow]);
     const client = hosts.dial(b, ['a']);
     const responses = await Promise.all(
-      [30, 10, 20].map((ms) => client.request('later', message(ms, new Uint8Array([ms])))),
+      [30, 10, 20].map((ms) => client.request('later', buildMessage(ms, new Uint8Array([ms])))),
     );
     t.strictSame(
       responses.map((response) => [response.head, [...response.payload]]),
@@ -47,7 +47,7 @@ t.test('a request succeeds and is traced even if the describe() hook throws', as
   await hosts.run(async () => {
     await hosts.serve(a, [{ ...echoService, describe }]);
     const client = hosts.dial(b, ['a'], { describe });
-    t.equal((await client.request('echo', message('hi'))).head, 'hi');
+    t.equal((await client.request('echo', buildMessage('hi'))).head, 'hi');
     t.match(a.telemetry.messages.recent(), [{ kind: 'echo', from: 'b', to: 'a' }, { kind: 'echo ok' }]);
   });
 });
@@ -70,8 +70,8 @@ t.test('requests of unauthorized clients are refused before they are parsed', as
   await hosts.run(async () => {
     await hosts.serve(a, [guardedService]);
     const client = hosts.dial(b, ['a']);
-    await t.rejects(client.request('echo', message('hi')), { code: 'permissionDenied' });
-    const stream = client.openStream('flow', message('hi'));
+    await t.rejects(client.request('echo', buildMessage('hi')), { code: 'permissionDenied' });
+    const stream = client.openStream('flow', buildMessage('hi'));
     await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'permissionDenied' });
     t.equal(describeCalls, 0);
   });
@@ -80,21 +80,21 @@ t.test('requests of unauthorized clients are refused before they are parsed', as
 t.test('an oversized or unencodable message fails its request, but the connection survives', async (t) => {
   const hosts = new SimulatedHosts();
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
-  const large = new Uint8Array(limits.messageBytesMax);
+  const oversizedPayload = new Uint8Array(limits.messageBytesMax);
   const circularHead: unknown[] = [];
   circularHead.push(circularHead);
   await hosts.run(async () => {
     const responses: WireService = {
-      unary: { large: () => message('x', large), circular: () => message(circularHead) },
+      unary: { large: () => buildMessage('x', oversizedPayload), circular: () => buildMessage(circularHead) },
     };
     await hosts.serve(a, [echoService, responses]);
     const client = hosts.dial(b, ['a']);
-    await t.rejects(client.request('echo', message('x', large)), { code: 'resourceExhausted' });
-    await t.rejects(client.request('echo', message(circularHead)), { code: 'invalidArgument' });
+    await t.rejects(client.request('echo', buildMessage('x', oversizedPayload)), { code: 'resourceExhausted' });
+    await t.rejects(client.request('echo', buildMessage(circularHead)), { code: 'invalidArgument' });
     const executedFlag = { mayHaveExecuted: true };
-    await t.rejects(client.request('large', message('x')), { code: 'resourceExhausted', ...executedFlag });
-    await t.rejects(client.request('circular', message('x')), { code: 'invalidArgument', ...executedFlag });
-    t.equal((await client.request('echo', message('still here'))).head, 'still here');
+    await t.rejects(client.request('large', buildMessage('x')), { code: 'resourceExhausted', ...executedFlag });
+    await t.rejects(client.request('circular', buildMessage('x')), { code: 'invalidArgument', ...executedFlag });
+    t.equal((await client.request('echo', buildMessage('still here'))).head, 'still here');
     await client.close();
   });
 });
@@ -106,8 +106,8 @@ t.test('a request that cannot be encoded fails without affecting other queued re
   circularHead.push(circularHead);
   await hosts.run(async () => {
     const client = hosts.dial(b, ['a']);
-    const invalidRequest = client.request('echo', message(circularHead));
-    const validRequest = client.request('echo', message('good'));
+    const invalidRequest = client.request('echo', buildMessage(circularHead));
+    const validRequest = client.request('echo', buildMessage('good'));
     invalidRequest.catch(() => undefined);
     await hosts.serve(a, [echoService]);
     await t.rejects(invalidRequest, { code: 'invalidArgument' });
@@ -128,9 +128,9 @@ t.test('a datagram handler that throws is logged, and the next datagram arrives'
     };
     await hosts.serve(a, [echoService, { datagram }]);
     const client = hosts.dial(b, ['a']);
-    await client.request('echo', message('connected'));
-    client.sendDatagram('note', message('bad'));
-    client.sendDatagram('note', message('good'));
+    await client.request('echo', buildMessage('connected'));
+    client.sendDatagram('note', buildMessage('bad'));
+    client.sendDatagram('note', buildMessage('good'));
     await b.world.timers.sleep(100);
     t.strictSame(receivedHeads, ['good']);
   });
@@ -142,16 +142,16 @@ t.test('frames stay in order on a link with a changing delay', async (t) => {
   const receivedHeads: unknown[] = [];
   await hosts.run(async () => {
     const stream: WireService['stream'] = {
-      flow: async (incoming) => {
-        for await (const { head } of incoming) receivedHeads.push(head);
+      flow: async (serverStream) => {
+        for await (const { head } of serverStream) receivedHeads.push(head);
       },
     };
     await hosts.serve(a, [{ stream }]);
     const client = hosts.dial(b, ['a']);
-    const clientStream = client.openStream('flow', message('begin'));
+    const clientStream = client.openStream('flow', buildMessage('begin'));
     b.links.set('*', { delayMs: 20, jitterMs: 30 });
     for (let n = 0; n < 50; n += 1) {
-      clientStream.send(message(n));
+      clientStream.send(buildMessage(n));
       if (n === 25) b.links.clear();
       if (n % 7 === 0) await b.world.timers.sleep(3);
     }
@@ -170,12 +170,12 @@ t.test('a link that is blocked for some kinds of messages loses only those', asy
   await hosts.run(async () => {
     await hosts.serve(a, [{ unary: { lost: (request) => request, kept: (request) => request } }]);
     const client = hosts.dial(b, ['a']);
-    await client.request('kept', message(0));
+    await client.request('kept', buildMessage(0));
     b.links.set('a', { blocked: true, kinds: ['lost'] });
-    const lost = client.request('lost', message(1), { deadlineMs: 500 });
-    t.equal((await client.request('kept', message(2))).head, 2);
-    await t.rejects(lost, { code: 'deadlineExceeded', mayHaveExecuted: true });
-    t.equal((await client.request('kept', message(3))).head, 3, 'the connection is the same');
+    const lostRequest = client.request('lost', buildMessage(1), { deadlineMs: 500 });
+    t.equal((await client.request('kept', buildMessage(2))).head, 2);
+    await t.rejects(lostRequest, { code: 'deadlineExceeded', mayHaveExecuted: true });
+    t.equal((await client.request('kept', buildMessage(3))).head, 3, 'the connection is the same');
     t.equal(client.connected, true);
   });
 });
@@ -186,14 +186,14 @@ t.test('a blocked link delivers nothing, and the keep-alive closes the connectio
   await hosts.run(async () => {
     await hosts.serve(a, [echoService]);
     const client = hosts.dial(b, ['a']);
-    await client.request('echo', message(0));
+    await client.request('echo', buildMessage(0));
     b.links.set('a', { blocked: true });
     const startedAtMs = hosts.simulation.nowMs;
-    await t.rejects(client.request('echo', message(1), { deadlineMs: 30_000 }), { code: 'unavailable' });
+    await t.rejects(client.request('echo', buildMessage(1), { deadlineMs: 30_000 }), { code: 'unavailable' });
     t.ok(hosts.simulation.nowMs - startedAtMs <= limits.silenceMaxMs + 2 * limits.pingIntervalMs);
     b.links.clear();
     t.equal(
-      (await client.request('echo', message(2))).head,
+      (await client.request('echo', buildMessage(2))).head,
       2,
       'the client reconnects after the link is healed',
     );
@@ -206,9 +206,9 @@ t.test('a client with a longer keep-alive timeout waits for a slow server', asyn
   await hosts.run(async () => {
     await hosts.serve(a, [echoService]);
     const client = hosts.dial(b, ['a'], { silenceMaxMs: 60_000 });
-    await client.request('echo', message(0));
+    await client.request('echo', buildMessage(0));
     a.links.set('b', { delayMs: 2 * limits.silenceMaxMs });
-    t.equal((await client.request('echo', message(1))).head, 1);
+    t.equal((await client.request('echo', buildMessage(1))).head, 1);
   });
 });
 
@@ -220,7 +220,7 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
       unary: {
         who: async () => {
           await host.world.timers.sleep(200);
-          return message(host.world.host);
+          return buildMessage(host.world.host);
         },
       },
       stream: {
@@ -232,14 +232,14 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
       ['b', await hosts.serve(b, [hostNameService(b)])],
     ]);
     const client = hosts.dial(c, ['a', 'b']);
-    const firstServer = String((await client.request('who', message(null))).head);
-    const watch = client.openStream('watch', message(null));
-    const inFlight = client.request('who', message(null));
+    const firstServer = String((await client.request('who', buildMessage(null))).head);
+    const watch = client.openStream('watch', buildMessage(null));
+    const inFlightRequest = client.request('who', buildMessage(null));
     await c.world.timers.sleep(50);
     const stopped = servers.get(firstServer)?.close();
     await t.rejects(watch[Symbol.asyncIterator]().next(), { code: 'unavailable', retryable: true });
-    t.equal((await inFlight).head, firstServer, 'the stopping server responds');
-    t.not((await client.request('who', message(null))).head, firstServer);
+    t.equal((await inFlightRequest).head, firstServer, 'the stopping server responds');
+    t.not((await client.request('who', buildMessage(null))).head, firstServer);
     await stopped;
   });
 });
@@ -260,7 +260,7 @@ t.test('the client reconnects with back-off to a server that drops its connectio
       },
     });
     const client = hosts.dial(b, ['a']);
-    await t.rejects(client.request('echo', message(1), { deadlineMs: 9_000 }), {
+    await t.rejects(client.request('echo', buildMessage(1), { deadlineMs: 9_000 }), {
       code: 'unavailable',
       retryable: true,
     });
@@ -278,7 +278,7 @@ t.test('a client that was refused for 4 s connects within 250 ms after the serve
       await b.world.timers.sleep(4_000);
       const server = await hosts.serve(a, [echoService]);
       const startedMs = b.world.clock.monotonicMs();
-      await client.request('echo', message(1));
+      await client.request('echo', buildMessage(1));
       const tookMs = b.world.clock.monotonicMs() - startedMs;
       t.ok(tookMs < 250, `answered after ${tookMs} ms`);
       await client.close();
@@ -295,17 +295,17 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
     let queuedMax = 0;
     let sent = 0;
     const stream: WireService['stream'] = {
-      flow: async (outgoing) => {
-        while (outgoing.send(message(sent, chunk))) {
+      flow: async (serverStream) => {
+        while (serverStream.send(buildMessage(sent, chunk))) {
           sent += 1;
-          queuedMax = Math.max(queuedMax, outgoing.queuedBytes);
+          queuedMax = Math.max(queuedMax, serverStream.queuedBytes);
           await a.world.timers.sleep(1);
         }
       },
     };
     await hosts.serve(a, [{ stream }]);
     const client = hosts.dial(b, ['a']);
-    const clientStream = client.openStream('flow', message(null));
+    const clientStream = client.openStream('flow', buildMessage(null));
     await b.world.timers.sleep(2_000);
     let readCount = 0;
     await t.rejects(
@@ -331,9 +331,9 @@ t.test('stream messages have the trace context of their sender', async (t) => {
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
   await hosts.run(async () => {
-    const stream: WireService['stream'] = { flow: (outgoing) => void outgoing.send(message(1), { trace }) };
+    const stream: WireService['stream'] = { flow: (serverStream) => void serverStream.send(buildMessage(1), { trace }) };
     await hosts.serve(a, [{ stream }]);
-    for await (const received of hosts.dial(b, ['a']).openStream('flow', message(null)))
+    for await (const received of hosts.dial(b, ['a']).openStream('flow', buildMessage(null)))
       t.equal(received.trace, trace);
   });
 });
@@ -350,8 +350,8 @@ t.test('both sides report the same message with the same size, also for response
     };
     await hosts.serve(a, [{ unary }]);
     const client = hosts.dial(b, ['a']);
-    await client.request('echo', message({ some: 'head' }, new Uint8Array(100)));
-    await t.rejects(client.request('fail', message(null)), { code: 'notFound' });
+    await client.request('echo', buildMessage({ some: 'head' }, new Uint8Array(100)));
+    await t.rejects(client.request('fail', buildMessage(null)), { code: 'notFound' });
     const recordedMessages = (host: typeof a) =>
       host.telemetry.messages.recent().map(({ kind, bytes, from, to }) => ({ kind, bytes, from, to }));
     t.strictSame(recordedMessages(a), recordedMessages(b));
@@ -378,16 +378,16 @@ t.test('an abort drops a queued request, and cancels a sent request on the serve
     };
     const client = hosts.dial(b, ['a']);
     const queuedController = new AbortController();
-    const queuedRequest = client.request('hang', message(null), { signal: queuedController.signal });
+    const queuedRequest = client.request('hang', buildMessage(null), { signal: queuedController.signal });
     queuedController.abort();
     await t.rejects(queuedRequest, { code: 'canceled' });
     await hosts.serve(a, [{ unary }]);
-    const later = new AbortController();
-    const sentRequest = client.request('hang', message(null), { signal: later.signal });
+    const sentController = new AbortController();
+    const sentRequest = client.request('hang', buildMessage(null), { signal: sentController.signal });
     sentRequest.catch(() => undefined);
     while (!client.connected) await b.world.timers.sleep(10);
     await b.world.timers.sleep(50);
-    later.abort();
+    sentController.abort();
     await t.rejects(sentRequest, { code: 'canceled' });
     await b.world.timers.sleep(50);
     t.strictSame(serverEvents, ['aborted']);
@@ -423,15 +423,15 @@ t.test('a connection is pinged often only while a caller waits for a response', 
       await timers.sleep(ms);
       return sent - countBefore;
     };
-    await client.request('echo', message(0));
+    await client.request('echo', buildMessage(0));
     t.equal(await sentWithin(20_000), 0, 'no pings while the connection is idle');
 
-    const stream = client.openStream('wait', message(0), { deadlineMs: 60_000 });
+    const stream = client.openStream('wait', buildMessage(0), { deadlineMs: 60_000 });
     t.ok((await sentWithin(15_000)) >= 9, 'frequent pings while a stream is open');
     stream.fail(new WireError('canceled', 'enough'));
     t.equal(await sentWithin(20_000), 0, 'no pings after the stream has ended');
 
-    client.sendDatagram('note', message(0));
+    client.sendDatagram('note', buildMessage(0));
     const pings = await sentWithin(20_000);
     t.ok(pings >= 3 && pings <= 5, `${pings} pings for datagrams`);
   });

@@ -38,7 +38,7 @@ export function decodeDocument(
   data: Uint8Array | string,
   format: number,
 ): Record<string, unknown> {
-  const { format: foundFormat = 1, ...fields } = jsonObject(
+  const { format: foundFormat = 1, ...fields } = parseJsonObject(
     documentName,
     typeof data === 'string' ? data : new TextDecoder().decode(data),
   );
@@ -48,7 +48,7 @@ export function decodeDocument(
   return fields;
 }
 
-function jsonObject(documentName: string, text: string): Record<string, unknown> {
+function parseJsonObject(documentName: string, text: string): Record<string, unknown> {
   let value: unknown;
   try {
     value = JSON.parse(text);

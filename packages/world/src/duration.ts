@@ -16,23 +16,23 @@ const nanosMax = 2n ** 63n;
  * message as a string.
  */
 export function parseDurationNanos(text: string): bigint | string {
-  const invalid = () => `time: invalid duration ${quote(text)}`;
+  const invalidMessage = () => `time: invalid duration ${quote(text)}`;
   const unsigned = text.replace(/^[+-]/, '');
   if (unsigned === '0') return 0n;
-  if (unsigned === '') return invalid();
+  if (unsigned === '') return invalidMessage();
   let nanos = 0n;
   for (const [, digits = '', fraction = '', unit = ''] of unsigned.matchAll(/(?!$)(\d*)\.?(\d*)([^\d.]*)/g)) {
     const whole = BigInt(digits.replace(/^0+/, '').slice(0, 20));
-    if (digits + fraction === '' || whole > nanosMax) return invalid();
+    if (digits + fraction === '' || whole > nanosMax) return invalidMessage();
     const size = unitNanos.get(unit);
     if (unit === '') return `time: missing unit in duration ${quote(text)}`;
     if (size === undefined) return `time: unknown unit ${quote(unit)} in duration ${quote(text)}`;
     const decimals = fraction.slice(0, 18);
     nanos += whole * BigInt(size) + (BigInt(decimals) * BigInt(size)) / 10n ** BigInt(decimals.length);
-    if (nanos > nanosMax) return invalid();
+    if (nanos > nanosMax) return invalidMessage();
   }
   if (text.startsWith('-')) return -nanos;
-  return nanos < nanosMax ? nanos : invalid();
+  return nanos < nanosMax ? nanos : invalidMessage();
 }
 
 /** Parses a duration in Go's notation, which may be negative. Returns undefined for other text. */

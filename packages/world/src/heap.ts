@@ -2,18 +2,18 @@ export interface HeapOptions<T> {
   /** Whether `a` leaves the heap before `b`. Must be a strict order. */
   readonly isBefore: (a: T, b: T) => boolean;
   /** Receives each new position of an item, for removeAt() and replaceAt(). */
-  readonly moved?: (item: T, index: number) => void;
+  readonly onMove?: (item: T, index: number) => void;
 }
 
 /** A binary heap: the item at position `n` leaves before those at `2n + 1` and `2n + 2`. */
 export class Heap<T extends object> {
   readonly #items: T[] = [];
   readonly #isBefore: (a: T, b: T) => boolean;
-  readonly #moved: ((item: T, index: number) => void) | undefined;
+  readonly #onMove: ((item: T, index: number) => void) | undefined;
 
-  constructor({ isBefore, moved }: HeapOptions<T>) {
+  constructor({ isBefore, onMove }: HeapOptions<T>) {
     this.#isBefore = isBefore;
-    this.#moved = moved;
+    this.#onMove = onMove;
   }
 
   get size(): number {
@@ -56,7 +56,7 @@ export class Heap<T extends object> {
 
   #put(index: number, item: T): void {
     this.#items[index] = item;
-    this.#moved?.(item, index);
+    this.#onMove?.(item, index);
   }
 
   /** Moves `item` towards the root until the heap order holds. Returns the item's new position. */

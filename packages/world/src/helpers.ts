@@ -15,7 +15,7 @@ export function propertiesOf(value: unknown): Readonly<Record<string, unknown>> 
 
 /** Follows keys through objects and lists. Returns undefined if the path ends early. */
 export function valueAt(value: unknown, ...path: readonly (string | number)[]): unknown {
-  return path.reduce((outer, key) => propertiesOf(outer)[key], value);
+  return path.reduce((parent, key) => propertiesOf(parent)[key], value);
 }
 
 /** Returns a list as it is, and an empty one for any other value. */
@@ -63,11 +63,11 @@ export function bytesText(bytes: number): string {
 export const addressAttemptTimeoutMs = 2_500;
 
 /**
- * Returns the command that lets unprivileged users listen on port `lowest` and above, now and after each
+ * Returns the command that lets unprivileged users listen on port `lowestPort` and above, now and after each
  * boot.
  */
-export function lowPortsCommand(lowest: number): string {
-  return `sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${lowest} | sudo tee -a /etc/sysctl.d/99-kubelab.conf`;
+export function lowPortsCommand(lowestPort: number): string {
+  return `sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${lowestPort} | sudo tee -a /etc/sysctl.d/99-kubelab.conf`;
 }
 
 /**

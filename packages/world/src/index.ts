@@ -3,7 +3,7 @@ export { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError 
 export { findProgramIn } from './find-program.js';
 export { truncateCloseReason, encodeHeaderValue, survivesHeader } from './header-value.js';
 export { Heap } from './heap.js';
-export { ObservedTime, observedTimeout } from './observed-time.js';
+export { ObservedTime, setObservedTimeout } from './observed-time.js';
 export { installContainerNameLookup } from './real/container-names.adapter.js';
 export {
   type HttpHandlers,
@@ -14,7 +14,7 @@ export {
 } from './real/http-guard.adapter.js';
 export { createInProcessNetwork } from './real/in-process-network.js';
 export { createRealWorld } from './real/index.js';
-export { ignoring, writeToPipe } from './real/named-pipe.adapter.js';
+export { ignoreErrorCodes, writeToPipe } from './real/named-pipe.adapter.js';
 export { identityOf } from './real/network.adapter.js';
 export { resetSocket, surviveAcceptErrors } from './real/socket.adapter.js';
 export { realClock, realTimers } from './real/time.adapter.js';

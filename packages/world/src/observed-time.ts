@@ -2,7 +2,7 @@ import type { Clock, Timer, World } from './world.js';
 
 /**
  * Measures the time during which this process was actually running, for timeouts on peers. A paused or
- * starved process cannot receive heartbeats, so the gap between two calls of `look` counts as at most
+ * starved process cannot receive heartbeats, so the gap between two calls of `sample` counts as at most
  * `checkEveryMs`. A timeout of 40 s then means 40 checks a second apart, and takes longer on a busy machine.
  */
 export class ObservedTime {
@@ -11,7 +11,7 @@ export class ObservedTime {
   #checkedAtMs: number;
   #observedMs = 0;
 
-  /** `checkEveryMs` is the longest gap between two calls of `look` in a process that runs on time. */
+  /** `checkEveryMs` is the longest gap between two calls of `sample` in a process that runs on time. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, checkEveryMs: number) {
     this.#clock = clock;
     this.#checkEveryMs = checkEveryMs;
@@ -19,7 +19,7 @@ export class ObservedTime {
   }
 
   /** Advances the measurement. Returns the milliseconds observed since construction. */
-  look(): number {
+  sample(): number {
     const nowMs = this.#clock.monotonicMs();
     this.#observedMs += Math.min(this.#checkEveryMs, nowMs - this.#checkedAtMs);
     this.#checkedAtMs = nowMs;
@@ -35,7 +35,7 @@ const checksPerTimeout = 10;
  * that arrived while this process could not run is read first, so a response that waits in a socket does not
  * time out.
  */
-export function observedTimeout(
+export function setObservedTimeout(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   timeoutMs: number,
   onTimeout: () => void,
@@ -44,7 +44,7 @@ export function observedTimeout(
   const observedTime = new ObservedTime(clock, checkEveryMs);
   let timer: Timer;
   const check = () => {
-    const remainingMs = timeoutMs - observedTime.look();
+    const remainingMs = timeoutMs - observedTime.sample();
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
     timer = remainingMs > 0 ? wait(remainingMs) : timers.setImmediate(onTimeout);
   };

@@ -30,9 +30,9 @@ export function terminalCommand(
   options: { readonly report: string | number; readonly shell: string | undefined; readonly script?: string },
 ): readonly string[] {
   const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoted(options.shell)}`;
-  const onDescriptor = typeof options.report === 'number';
-  const reportTarget = onDescriptor ? `&${options.report}` : quoted(options.report);
-  const closeDescriptor = onDescriptor ? `exec ${options.report}>&-; ` : '';
+  const reportsToDescriptor = typeof options.report === 'number';
+  const reportTarget = reportsToDescriptor ? `&${options.report}` : quoted(options.report);
+  const closeDescriptor = reportsToDescriptor ? `exec ${options.report}>&-; ` : '';
   const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${closeDescriptor}${shell}; exec ${argv.map(quoted).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.

@@ -1,12 +1,12 @@
 import type { World } from './world.js';
 
 /** kubelab's own timings let users see the effect of a failure within seconds. */
-const kubelab = {
+const kubelabTimings = {
   /**
    * If true, peers treat a refused connection as proof that a process has exited. Otherwise they wait for the
    * election timeout or for the Lease to expire.
    */
-  noticesEndedProcesses: true,
+  detectsProcessExit: true,
   /** A member without a leader asks for pre-votes before its election timeout. */
   electsEarly: true,
   /**
@@ -15,12 +15,12 @@ const kubelab = {
    */
   leaseRenewMs: 5_000,
   /** How often a standby checks the leader election Lease. */
-  leaseLookMs: 4_000,
+  leasePollMs: 4_000,
   /** The leader takes a short Lease while it serves Ingresses. */
   shortensLeases: true,
   nodeCheckMs: 1_000,
   /** Pods of a deleted Node stay this long. */
-  orphanPodMs: 5_000,
+  orphanPodGraceMs: 5_000,
   namespaceDeletionDelayMs: 0,
   /** A pending PVC is retried as soon as a PV or StorageClass appears, and not only in intervals. */
   bindsPvcsImmediately: true,
@@ -35,14 +35,14 @@ const kubelab = {
 };
 
 /** The defaults of Kubernetes 1.34, etcd and kubeadm's CoreDNS. */
-const kubernetes: typeof kubelab = {
-  noticesEndedProcesses: false,
+const kubernetesTimings: typeof kubelabTimings = {
+  detectsProcessExit: false,
   electsEarly: false,
   leaseRenewMs: 2_000,
-  leaseLookMs: 2_000,
+  leasePollMs: 2_000,
   shortensLeases: false,
   nodeCheckMs: 5_000,
-  orphanPodMs: 40_000,
+  orphanPodGraceMs: 40_000,
   namespaceDeletionDelayMs: 5_000,
   bindsPvcsImmediately: false,
   shutdownGraceMs: 60_000,
@@ -56,6 +56,6 @@ const kubernetes: typeof kubelab = {
  * Returns the timeouts and intervals that `--timings` selects. Values that have a separate flag are not
  * included (docs/design/failure-detection.md).
  */
-export function timingsOf({ timings }: Pick<World, 'timings'>): Readonly<typeof kubelab> {
-  return timings === 'kubernetes' ? kubernetes : kubelab;
+export function timingsOf({ timings }: Pick<World, 'timings'>): Readonly<typeof kubelabTimings> {
+  return timings === 'kubernetes' ? kubernetesTimings : kubelabTimings;
 }

@@ -406,7 +406,7 @@ export interface Processes {
   /** Rejects if the command cannot be started, for example because it is absent or not executable. */
   spawn(options: SpawnOptions): Promise<ChildProcess>;
   /** Like spawn, with streams to interact with the child. The child gets a session of its own. */
-  interactive(options: InteractiveOptions): Promise<InteractiveProcess>;
+  spawnInteractive(options: InteractiveOptions): Promise<InteractiveProcess>;
   /**
    * Runs the command until it exits. Returns stdout and stderr, each cut at `outputBytesMax`. On timeout or
    * abort it kills the child's process group.

@@ -24,8 +24,8 @@ t.test('DNS lookups of stopped containers do not delay other connections', async
   }
   // This program starts a mock DNS server, connects to live and dead container names, and prints the address
   // or error code of each attempt.
-  const main = fileURLToPath(new URL('./container-names-main.js', import.meta.url));
-  const { status, stdout, stderr } = runInContainer(process.execPath, main);
+  const programPath = fileURLToPath(new URL('./container-names-main.js', import.meta.url));
+  const { status, stdout, stderr } = runInContainer(process.execPath, programPath);
   t.equal(status, 0, 'the clients finish', { stderr });
   t.strictSame(JSON.parse(stdout), {
     first: ['127.0.0.2', '127.0.0.4'],

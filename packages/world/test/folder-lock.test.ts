@@ -12,8 +12,8 @@ const { disk } = createRealWorld({ host: 'folder-lock-test' });
 const noWait = { holder: 'the test', waitMs: 0 };
 
 async function startHolder(directory: string): Promise<ChildProcess> {
-  const main = fileURLToPath(new URL('folder-lock-main.js', import.meta.url));
-  const child = spawn(process.execPath, [main, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const programPath = fileURLToPath(new URL('folder-lock-main.js', import.meta.url));
+  const child = spawn(process.execPath, [programPath, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
   t.teardown(() => child.kill('SIGKILL'));
   await once(child.stdout, 'data');
   return child;
@@ -98,12 +98,12 @@ t.test('if many processes find a dead holder at the same time, one gets the fold
 function imitateMacos(t: Test): void {
   const { connect } = net;
   const platform = process.platform;
-  const imitation = ({ path }: { readonly path: string }) => {
+  const macosConnect = ({ path }: { readonly path: string }) => {
     if (!lstatSync(path).isFile()) return connect({ path });
     return new net.Socket().destroy(Object.assign(new Error('connect ENOTSOCK'), { code: 'ENOTSOCK' }));
   };
   Object.defineProperty(process, 'platform', { value: 'darwin' });
-  Reflect.set(net, 'connect', imitation);
+  Reflect.set(net, 'connect', macosConnect);
   syncBuiltinESMExports();
   t.teardown(() => {
     Object.defineProperty(process, 'platform', { value: platform });
@@ -122,9 +122,9 @@ t.test('on macOS a released folder is free, and a long path cannot be locked', a
     await t.rejects(disk.lock(directory, noWait), { code: 'inUse' });
     await lock.release();
   }
-  const long = `${directory}/${'long'.repeat(40)}`;
-  mkdirSync(long);
-  t.equal((await disk.lock(long, noWait)).unsupported, 'ENAMETOOLONG');
+  const longPath = `${directory}/${'long'.repeat(40)}`;
+  mkdirSync(longPath);
+  t.equal((await disk.lock(longPath, noWait)).unsupported, 'ENAMETOOLONG');
 });
 
 t.test('a process with too many open files keeps its lock', async (t) => {

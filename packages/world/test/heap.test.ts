@@ -12,7 +12,7 @@ interface Item {
 function setUp(): Heap<Item> {
   return new Heap<Item>({
     isBefore: (a, b) => a.value < b.value,
-    moved: (item, at) => {
+    onMove: (item, at) => {
       item.position = at;
     },
   });
@@ -38,8 +38,8 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
           if (heap.removeAt(itemToRemove.position) !== itemToRemove) return false;
           expectedItems = expectedItems.filter((item) => item !== itemToRemove);
         }
-        const isPlaced = expectedItems.every((item) => heap.values()[item.position] === item);
-        if (!isPlaced || heap.size !== expectedItems.length) return false;
+        const arePositionsCorrect = expectedItems.every((item) => heap.values()[item.position] === item);
+        if (!arePositionsCorrect || heap.size !== expectedItems.length) return false;
       }
       return true;
     }),

@@ -24,7 +24,7 @@ interface ReceivedEvents {
   drains: number;
 }
 
-function listenTo(connection: Connection): ReceivedEvents {
+function recordEvents(connection: Connection): ReceivedEvents {
   const received: ReceivedEvents = { messages: [], closes: [], drains: 0 };
   connection.start({
     message: (data) => received.messages.push(Buffer.from(data).toString()),
@@ -49,13 +49,13 @@ async function connectPair(overrides: Partial<ListenOptions> = {}) {
     address,
     tls: tls('server'),
     messageBytesMax: 100,
-    accept: (connection) => acceptedConnections.push({ connection, received: listenTo(connection) }),
+    accept: (connection) => acceptedConnections.push({ connection, received: recordEvents(connection) }),
     ...overrides,
   });
   const client = await network.connect({ ...connectOptions, address: listener.address });
   const [server] = acceptedConnections;
   if (server === undefined) throw new Error('not accepted');
-  return { network, listener, client, heard: listenTo(client), server };
+  return { network, listener, client, heard: recordEvents(client), server };
 }
 
 const errorCodeOf = async (attempt: Promise<unknown>) =>

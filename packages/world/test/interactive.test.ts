@@ -9,7 +9,7 @@ const env = { PATH: '/usr/local/bin:/usr/bin:/bin' };
 const encoder = new TextEncoder();
 
 function startShell(script: string, terminal = false): Promise<InteractiveProcess> {
-  return world.processes.interactive({
+  return world.processes.spawnInteractive({
     command: '/bin/sh',
     args: ['-c', script],
     env,
@@ -98,7 +98,7 @@ t.test('release() ends the output stream even if a background process still hold
 
 t.test('a missing command is refused', async (t) => {
   const options = { command: '/nowhere/at-all', args: [], env, workingDirectory: '/' };
-  await t.rejects(world.processes.interactive(options), { code: 'ENOENT' });
+  await t.rejects(world.processes.spawnInteractive(options), { code: 'ENOENT' });
 });
 
 t.test('a command in a terminal has echo, a size, and an exit code', async (t) => {
@@ -117,7 +117,7 @@ t.test('a command in a terminal has echo, a size, and an exit code', async (t) =
 
 t.test('a terminal does not depend on the PATH of its command', async (t) => {
   const options = { command: '/bin/echo', args: ['hi'], workingDirectory: '/', terminal: true };
-  const child = await world.processes.interactive({ ...options, env: { PATH: '/nowhere' } });
+  const child = await world.processes.spawnInteractive({ ...options, env: { PATH: '/nowhere' } });
   t.equal(await readAll(child.stdout), 'hi\r\n');
 });
 
@@ -150,7 +150,7 @@ t.test('a simulated process echoes its input until the input is closed', async (
   simulation.processes('a').define('cat', { exitCode: 4, echoes: true });
   let result: unknown;
   const talk = async () => {
-    const child = await processes.interactive({ command: 'cat', args: [], env: {}, workingDirectory: '/' });
+    const child = await processes.spawnInteractive({ command: 'cat', args: [], env: {}, workingDirectory: '/' });
     await child.write(encoder.encode('hello'));
     child.endInput();
     result = [await readAll(child.stdout), await child.exited];

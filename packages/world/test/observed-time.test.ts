@@ -1,5 +1,5 @@
 import t from 'tap';
-import { createSimulation, ObservedTime, observedTimeout, type Simulation } from '../src/index.js';
+import { createSimulation, ObservedTime, setObservedTimeout, type Simulation } from '../src/index.js';
 
 /** Advances virtual time. It schedules an empty event, because a simulation without events stops. */
 const advanceTime = (simulation: Simulation, ms: number) => {
@@ -11,24 +11,24 @@ t.test('ObservedTime counts a long stall of its process as a single check interv
   const simulation = createSimulation({ seed: 1 });
   const { clock } = simulation.world('observer');
   const observedTime = new ObservedTime(clock, 1_000);
-  const observedAfter = async (ms: number) => {
+  const advanceAndSample = async (ms: number) => {
     await advanceTime(simulation, ms);
-    return Math.round(observedTime.look());
+    return Math.round(observedTime.sample());
   };
-  t.equal(await observedAfter(300), 300);
-  t.equal(await observedAfter(700), 1_000);
-  t.equal(await observedAfter(90_000), 2_000, 'a stall of 90 s adds only 1 s');
-  t.equal(await observedAfter(1_000), 3_000);
+  t.equal(await advanceAndSample(300), 300);
+  t.equal(await advanceAndSample(700), 1_000);
+  t.equal(await advanceAndSample(90_000), 2_000, 'a stall of 90 s adds only 1 s');
+  t.equal(await advanceAndSample(1_000), 3_000);
 });
 
-t.test('observedTimeout does not count the time during which its process was paused', async (t) => {
+t.test('setObservedTimeout does not count the time during which its process was paused', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('observer');
   let expiredAfterMs = 0;
   const startTimeout = () => {
     const startedAtMs = simulation.nowMs;
     expiredAfterMs = 0;
-    return observedTimeout(world, 1_000, () => {
+    return setObservedTimeout(world, 1_000, () => {
       expiredAfterMs = Math.round(simulation.nowMs - startedAtMs);
     });
   };

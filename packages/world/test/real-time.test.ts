@@ -4,11 +4,11 @@ import { realTimers } from '../src/real/time.adapter.js';
 t.test('a timer of more than 24 days does not fire immediately', async (t) => {
   const firedTimers: string[] = [];
   const stop = new AbortController();
-  const long = realTimers.setTimeout(() => firedTimers.push('timer'), 2 ** 31);
+  const longTimer = realTimers.setTimeout(() => firedTimers.push('timer'), 2 ** 31);
   const slept = realTimers.sleep(2 ** 40, stop.signal).then(() => firedTimers.push('sleep'));
   await realTimers.sleep(20);
   t.strictSame(firedTimers, []);
-  long.cancel();
+  longTimer.cancel();
   stop.abort(new Error('enough'));
   await t.rejects(slept, { message: 'enough' });
 });

@@ -37,10 +37,10 @@ async function connectPair(simulation: Simulation): Promise<Pair> {
     close: (code: number) => void closeEvents.push(`${who} ${code}`),
   });
   const server = simulation.world('b');
-  const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
+  const listenOptions = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
   const client = await runUntilDone(simulation, async () => {
-    await server.network.listen({ ...listening, accept: (end) => end.start(createHandlers('server')) });
-    return simulation.world('a').network.connect({ ...listening, tls: tls('a'), timeoutMs: 1000 });
+    await server.network.listen({ ...listenOptions, accept: (end) => end.start(createHandlers('server')) });
+    return simulation.world('a').network.connect({ ...listenOptions, tls: tls('a'), timeoutMs: 1000 });
   });
   client.start(createHandlers('client'));
   return { client, received, closeEvents };
@@ -67,11 +67,11 @@ t.test('timers fire in the order of their time, then of their creation', async (
   const simulation = createSimulation({ seed: 1 });
   const { timers, clock } = simulation.world('a');
   const firings: string[] = [];
-  const note = (name: string) => () => void firings.push(`${name}@${clock.monotonicMs()}`);
-  timers.setTimeout(note('late'), 20);
-  timers.setTimeout(note('early'), 10);
-  timers.setTimeout(note('early too'), 10);
-  timers.setImmediate(note('now'));
+  const recordFiring = (name: string) => () => void firings.push(`${name}@${clock.monotonicMs()}`);
+  timers.setTimeout(recordFiring('late'), 20);
+  timers.setTimeout(recordFiring('early'), 10);
+  timers.setTimeout(recordFiring('early too'), 10);
+  timers.setImmediate(recordFiring('now'));
   await advanceTime(simulation, 100);
   t.strictSame(firings, ['now@0', 'early@10', 'early too@10', 'late@20']);
   t.equal(simulation.nowMs <= 100, true);
@@ -196,26 +196,26 @@ t.test('child processes exit by signal or by themselves, and a power cut removes
     t.strictSame(await child.exited, { exitCode: null, signal: 'SIGKILL' });
     t.notOk(await processes.isAlive(reference));
     t.strictSame(await (await spawn('work')).exited, { exitCode: 3, signal: null });
-    const later = await spawn('serve');
-    t.not(later.pid, child.pid);
+    const secondChild = await spawn('serve');
+    t.not(secondChild.pid, child.pid);
     simulation.schedule(1, () => simulation.crash('a'));
-    t.ok(await processes.reference(later.pid));
+    t.ok(await processes.reference(secondChild.pid));
     await new Promise<void>((resolve) => simulation.schedule(5, resolve));
-    t.equal(await simulation.world('a').processes.reference(later.pid), undefined);
+    t.equal(await simulation.world('a').processes.reference(secondChild.pid), undefined);
   });
 });
 
 t.test('a crashed server is garbage-collected even if a client references its connection', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
+  const listenOptions = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
   const serve = async () => {
     const handlers = { message: () => {}, drain: () => {}, close: () => {} };
-    await simulation.world('b').network.listen({ ...listening, accept: (end) => end.start(handlers) });
+    await simulation.world('b').network.listen({ ...listenOptions, accept: (end) => end.start(handlers) });
     return new WeakRef(handlers);
   };
   const server = await runUntilDone(simulation, serve);
   const { network } = simulation.world('a');
-  const client = await runUntilDone(simulation, () => network.connect({ ...listening, timeoutMs: 1000 }));
+  const client = await runUntilDone(simulation, () => network.connect({ ...listenOptions, timeoutMs: 1000 }));
   simulation.crash('b');
   await advanceTime(simulation, 1000);
   await new Promise(setImmediate);

@@ -16,7 +16,7 @@ import { decodeBody } from './endpoints/bodies.js';
 import { listObjects } from './endpoints/list.js';
 import { serveComponentStatuses } from './endpoints/monitoring/component-status.js';
 import { negotiateForm, checkPartialForm, jsonForm } from './endpoints/negotiate.js';
-import { methodNotAllowed, notServed } from './endpoints/not-served.js';
+import { methodNotAllowed, notFoundReply } from './endpoints/not-served.js';
 import {
   createObject,
   deleteCollection,
@@ -37,7 +37,7 @@ import { createToken } from './endpoints/subresources/token-request.js';
 import { type WatchDependencies, watch } from './endpoints/watch.js';
 import { checkWriteOptions, managerOf } from './endpoints/write-options.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
-import { authorizePath, nonResource } from './non-resource-paths.js';
+import { authorizePath, serveNonResource } from './non-resource-paths.js';
 import { BodyMemory } from './request/body-memory.js';
 import type { ApiCall, ApiHandler, ApiReply } from './request/contract.js';
 import type { RequestInfo } from './request/request-info.js';
@@ -96,9 +96,9 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       state.releaseSeats = seats instanceof Promise ? await seats : seats;
 
       // 6. Get the response from the endpoint or the extension server.
-      const timeoutMs = state.long ? 0 : readTimeoutMs(received.query);
+      const timeoutMs = state.isLongRunning ? 0 : readTimeoutMs(received.query);
       const pendingReply = dispatch(dependencies, state, call, extension);
-      const response = await (state.long ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
+      const response = await (state.isLongRunning ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
 
       // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
       return finishRequest(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
@@ -119,7 +119,7 @@ async function dispatch(
   extension: Extension | undefined,
 ): Promise<ApiReply> {
   if (extension === undefined) return route(dependencies, call, state);
-  return isAvailable(extension.apiService) ? relay(extension.server, call, state.long) : unavailable();
+  return isAvailable(extension.apiService) ? relay(extension.server, call, state.isLongRunning) : unavailable();
 }
 
 /** Passes the request to its endpoint, by kind, subresource and verb. */
@@ -131,7 +131,7 @@ async function route(
   const { info, warnings, faultyRequest, audit } = state;
   const { world } = dependencies.context;
   const warn = (text: string) => void warnings.push(text);
-  if (!info.resource) return nonResource(dependencies, call, info.path);
+  if (!info.resource) return serveNonResource(dependencies, call, info.path);
   const metricsReply = await dependencies.usage.handle(dependencies.apiObjects, call, info);
   if (metricsReply !== undefined) return metricsReply;
   const isBuiltIn = info.kind !== undefined && servesKind(world, info.kind);
@@ -140,17 +140,17 @@ async function route(
     : await dependencies.customResources.find(info.group, info.version, info.resourceName);
   // Cluster-scoped objects are not served at paths with a namespace. Otherwise, roles of that namespace
   // could grant access to them.
-  if (kind === undefined || (!kind.namespaced && info.namespace !== '')) return notServed(world, call);
+  if (kind === undefined || (!kind.namespaced && info.namespace !== '')) return notFoundReply(world, call);
   const needsNamespace =
     info.name !== '' || (kind.custom !== undefined && !['list', 'watch'].includes(info.verb));
-  if (kind.namespaced && info.namespace === '' && needsNamespace) return notServed(world, call);
+  if (kind.namespaced && info.namespace === '' && needsNamespace) return notFoundReply(world, call);
   recordKind(dependencies, state, kind);
-  const isRequest =
+  const isVirtual =
     reviewKinds.includes(kind) || kind === bindingKind || actionSubresources.includes(info.subresource);
-  const isClaimStatus = info.subresource === 'status' && kind.group === 'resource.k8s.io';
+  const isResourceClaimStatus = info.subresource === 'status' && kind.group === 'resource.k8s.io';
   const form = streamedSubresources.includes(info.subresource)
     ? jsonForm
-    : negotiateForm(call.headers.accept, kind, !isRequest && !isClaimStatus);
+    : negotiateForm(call.headers.accept, kind, !isVirtual && !isResourceClaimStatus);
   if (info.subresource === '') checkTarget(kind, info);
   if (kind === componentStatusKind)
     return serveComponentStatuses({ world, storage: dependencies.apiObjects.storage }, call, info, form);
@@ -210,8 +210,8 @@ async function route(
  * namespace if the kind has one.
  */
 function checkTarget(kind: KindInfo, { verb, name, namespace }: RequestInfo & { resource: true }): void {
-  const ofCollection = verb === 'create' || verb === 'deletecollection' || verb === 'list';
-  const hasWrongTarget = verb !== 'watch' && ofCollection !== (name === '');
+  const isCollectionVerb = verb === 'create' || verb === 'deletecollection' || verb === 'list';
+  const hasWrongTarget = verb !== 'watch' && isCollectionVerb !== (name === '');
   const lacksNamespace =
     (verb === 'deletecollection' || verb === 'create') && kind.namespaced && namespace === '';
   if (verb === 'get' && name.includes('%'))
@@ -229,7 +229,7 @@ async function routeSubresource(
   const { kind, subresource } = request;
   const subresourceInfo = kind.subresources.find((candidate) => candidate.name === subresource);
   if (subresourceInfo === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
-  if (subresourceInfo === undefined) return notServed(request.world, request.call);
+  if (subresourceInfo === undefined) return notFoundReply(request.world, request.call);
   // The proxy subresource also forwards methods that map to no verb, such as OPTIONS.
   if (!subresourceInfo.verbs.includes(verb) && subresource !== 'proxy')
     throw kind.custom === undefined ? methodNotAllowed() : statusErrors.methodNotAllowed(kind, verb);
@@ -257,7 +257,7 @@ async function routeSubresource(
     case 'log':
       return kind === podKind
         ? podLog(request, dependencies.context, dependencies.tls)
-        : notServed(request.world, request.call);
+        : notFoundReply(request.world, request.call);
     case 'exec':
     case 'attach':
       return serveExecOrAttach(request, dependencies.context, dependencies.tls);
@@ -266,7 +266,7 @@ async function routeSubresource(
     case 'portforward':
       return servePortForward(request, dependencies.context, dependencies.tls);
     default:
-      return notServed(request.world, request.call);
+      return notFoundReply(request.world, request.call);
   }
 }
 

@@ -2,10 +2,10 @@ import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { serveDiscovery } from './endpoints/discovery.js';
 import { pacingContext } from './endpoints/list.js';
-import { serveHealth, isHealth } from './endpoints/monitoring/health.js';
+import { serveHealth, isHealthRequest } from './endpoints/monitoring/health.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
-import { notServed } from './endpoints/not-served.js';
-import { openApi } from './endpoints/openapi.js';
+import { notFoundReply } from './endpoints/not-served.js';
+import { serveOpenApi } from './endpoints/openapi.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
 import { combineDocuments } from './openapi/documents.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
@@ -22,7 +22,7 @@ export function authorizePath(
   const verb = method.toLowerCase();
   const { allowed, reason } = dependencies.authorizer.authorize(user, { verb, path });
   // Health checks are served even before the roles have been read.
-  const isServed = allowed || isHealth({ resource: false, verb, path });
+  const isServed = allowed || isHealthRequest({ resource: false, verb, path });
   annotateDecision(annotate, { allowed: isServed, reason });
   if (isServed) return;
   const why = `User "${user.name}" cannot ${verb} path "${path}"`;
@@ -30,7 +30,7 @@ export function authorizePath(
 }
 
 /** Serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
-export async function nonResource(
+export async function serveNonResource(
   dependencies: HandlerDependencies,
   call: ApiCall,
   path: string,
@@ -49,7 +49,7 @@ export async function nonResource(
   const response =
     serveHealth(dependencies.health, call, path) ??
     serveDiscovery(call, path, apiServices.discoveryVersions([...customResources.discoveryVersions(), ...usage])) ??
-    (await openApi(call, path, turn, () => combineDocuments(world, apiServices.mergeDocuments(customResources.documents()))));
+    (await serveOpenApi(call, path, turn, () => combineDocuments(world, apiServices.mergeDocuments(customResources.documents()))));
   if (response !== undefined) return response;
   const keysReply = tokenKeys(dependencies, path);
   if (keysReply !== undefined) return keysReply;
@@ -62,16 +62,16 @@ export async function nonResource(
     });
   }
   if (path === '/') return reply(call, 200, { paths: rootPaths(dependencies) }, jsonForm);
-  return notServed(world, call);
+  return notFoundReply(world, call);
 }
 
 /** The paths that `kubectl get --raw /` shows. */
-function rootPaths({ health: { live, readiness }, aboutPages, context }: HandlerDependencies): string[] {
+function rootPaths({ health: { liveness, readiness }, aboutPages, context }: HandlerDependencies): string[] {
   const groupPaths = groupVersions(context.world).flatMap(({ group, version }) =>
     group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
   );
   const checkPaths = [
-    ...live.flatMap(({ name }) => [`/healthz/${name}`, `/livez/${name}`]),
+    ...liveness.flatMap(({ name }) => [`/healthz/${name}`, `/livez/${name}`]),
     ...readiness.map(({ name }) => `/readyz/${name}`),
   ];
   const otherPaths = [

@@ -30,7 +30,7 @@ export interface RequestState {
   readonly writes: AcceptedWrite[];
   readonly startedMs: number;
   /** True for watches and streamed subresources. They have no timeout and no span. */
-  readonly long: boolean;
+  readonly isLongRunning: boolean;
   readonly span: Span | undefined;
   /** Undefined unless an audit policy selects the request. */
   readonly audit: RequestAudit | undefined;
@@ -44,14 +44,14 @@ export interface RequestState {
   releaseSeats: Release;
 }
 
-const noSeats: Release = () => {};
+const noopRelease: Release = () => {};
 
 /** Parses the request's path and starts its span. */
 export function createRequestState({ context, auditor }: HandlerDependencies, call: ApiCall): RequestState {
   const startedMs = context.world.clock.monotonicMs();
   const info = requestInfo(call.method, call.path, call.query);
-  const long = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
-  const span = long ? undefined : startRequestSpan(context.telemetry.tracer, call, info);
+  const isLongRunning = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
+  const span = isLongRunning ? undefined : startRequestSpan(context.telemetry.tracer, call, info);
   const audit = auditor?.begin(call, info, call.user);
   void audit?.write('RequestReceived');
   return {
@@ -62,11 +62,11 @@ export function createRequestState({ context, auditor }: HandlerDependencies, ca
     warnings: [],
     writes: [],
     startedMs,
-    long,
+    isLongRunning,
     span,
     flow: undefined,
     faultyRequest: undefined,
-    releaseSeats: noSeats,
+    releaseSeats: noopRelease,
   };
 }
 
@@ -99,12 +99,12 @@ export async function withBody(call: ApiCall, info: RequestInfo, share: BodyRese
 /** Returns a promise only if the request has to wait. Throws or rejects with TooManyRequests (429). */
 export function takeSeats(
   dependencies: HandlerDependencies,
-  { info, long, flow }: RequestState,
+  { info, isLongRunning, flow }: RequestState,
   { user, query, signal }: ApiCall,
 ): Release | Promise<Release> {
-  if (long) dependencies.flowControl.assertStreamCapacity();
+  if (isLongRunning) dependencies.flowControl.assertStreamCapacity();
   // Streams other than watches need no seats, like in Kubernetes.
-  if (long && info.verb !== 'watch') return noSeats;
+  if (isLongRunning && info.verb !== 'watch') return noopRelease;
   return dependencies.flowControl.takeSeats(flow, { user, info, query, signal });
 }
 
@@ -134,8 +134,8 @@ export function trackStreams(
   const { body, upgrade } = response;
   if (!(body instanceof Uint8Array) && response.finite === true && call.method !== 'HEAD') {
     const holdOptions = { release: state.releaseSeats, signal: call.signal, timeoutMs };
-    state.releaseSeats = noSeats;
-    return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measured(state, body), holdOptions) };
+    state.releaseSeats = noopRelease;
+    return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measureStreamedList(state, body), holdOptions) };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
   const trackStream = () => apiMetrics.trackLongRunning(state, flowControl.trackStream());
@@ -176,7 +176,7 @@ export function finishRequest(
   call: ApiCall,
   response: ApiReply,
 ): ApiReply | Promise<ApiReply> {
-  const { warnings, startedMs, long, audit, faultyRequest } = state;
+  const { warnings, startedMs, isLongRunning, audit, faultyRequest } = state;
   const { world } = dependencies.context;
   endRequestSpan(state, call, response);
   dependencies.apiMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedMs) / 1000);
@@ -191,5 +191,5 @@ export function finishRequest(
   if (warning !== undefined) headers.warning = warning;
   const fullReply = { served: { call, writes: state.writes }, ...response, headers };
   if (audit === undefined) return faultyRequest?.beforeResponse(fullReply) ?? fullReply;
-  return audit.recordResponse(call, fullReply, long).then((auditedReply) => faultyRequest?.beforeResponse(auditedReply) ?? auditedReply);
+  return audit.recordResponse(call, fullReply, isLongRunning).then((auditedReply) => faultyRequest?.beforeResponse(auditedReply) ?? auditedReply);
 }

@@ -11,7 +11,7 @@ import { ApiServices } from './aggregation/api-services.js';
 import { Auditor } from './audit/auditor.js';
 import type { AuditConfig } from './audit/contract.js';
 import { authenticate, type Credentials } from './auth/authenticate.js';
-import { type AuthorizationMode, Authorizer, masters } from './auth/authorize.js';
+import { type AuthorizationMode, Authorizer, mastersGroup } from './auth/authorize.js';
 import { defaultTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
 import { AvailabilityMeter } from './availability/meter.js';
 import { slowRequests } from './availability/slow-requests.js';
@@ -126,9 +126,9 @@ export async function startApiserver(
 ): Promise<RunningApiserver> {
   const { telemetry, links } = config;
   let meter: AvailabilityMeter | undefined;
-  const store = await openStore({ world, telemetry, links }, config.store, () => meter?.memberLost());
-  if (telemetry.journal.isKept) meter = new AvailabilityMeter(world, telemetry, store);
-  return serveApiserver(world, config, meter?.measured() ?? store);
+  const store = await openStore({ world, telemetry, links }, config.store, () => meter?.onMemberDisconnected());
+  if (telemetry.journal.isEnabled) meter = new AvailabilityMeter(world, telemetry, store);
+  return serveApiserver(world, config, meter?.instrumentedStore() ?? store);
 }
 
 /** Creates the storage and flow control, with their metrics. */
@@ -145,7 +145,7 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
     slowRequests(config.telemetry, 'reads'),
   );
   const flowMetrics = new FlowMetrics(metrics);
-  const flow = new FlowControl(world, storage, flowMetrics.observer);
+  const flow = new FlowControl(world, storage, flowMetrics.createObserver);
   flowMetrics.registerCollector(flow);
   registerScrapeTimeMetrics(metrics, flow, storage);
   return { metrics, storage, flow };
@@ -175,8 +175,8 @@ function createObjectLayer(
   const admission = new Admission(storage, options, accessMetrics.admission);
   const apiObjects = new ApiObjects(storage, admission, strategies({ services, storage }));
   const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: accessMetrics.timeRules });
-  const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((make) =>
-    make({ world, storage, log }, apiObjects, options),
+  const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((createController) =>
+    createController({ world, storage, log }, apiObjects, options),
   );
   const { telemetry, links, tls, unroutedCidrs: unrouted = [] } = config;
   const dial: ClusterDialer = createClusterDialer({
@@ -218,7 +218,7 @@ function createBootstrap(
  */
 function delayUntilRolesExist(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
   return (call) =>
-    bootstrap.pending === undefined || call.user.groups.includes(masters)
+    bootstrap.pending === undefined || call.user.groups.includes(mastersGroup)
       ? handler(call)
       : bootstrap.pending.then(() => handler(call));
 }
@@ -272,18 +272,18 @@ export async function serveApiserver(
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const changes = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
-  const identify = (credentials: Credentials) => accessMetrics.countAuthentication(authenticate(tokens, credentials));
+  const authenticateAndCount = (credentials: Credentials) => accessMetrics.countAuthentication(authenticate(tokens, credentials));
   const httpsServer = await (config.serveSecure ?? serveHttps)({
     ...transportOptions,
     address: config.secureListen,
     tls: secureTls,
     name,
     messages: telemetry.messages,
-    authenticate: identify,
+    authenticate: authenticateAndCount,
     log: telemetry.log,
     handler,
   });
-  const apiService = wireService(transportOptions, delayUntilRolesExist(bootstrap, handler), identify);
+  const apiService = wireService(transportOptions, delayUntilRolesExist(bootstrap, handler), authenticateAndCount);
   const served = [apiService, config.debug, faults.service()];
   const wire = await serveWire(context, { address: config.listen, tls, services: served });
   storage.start();

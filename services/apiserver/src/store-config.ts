@@ -1,13 +1,13 @@
 import { FlagError } from '@kubelab/component';
 import { connectStore, type Store } from '@kubelab/store';
-import { currentValueOf, mapLiveValue, type MayChange, type WireContext } from '@kubelab/wire';
+import { currentValueOf, mapLiveValue, type MaybeLive, type WireContext } from '@kubelab/wire';
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
 /**
  * How the apiserver connects to its store: kubelab's built-in etcd, or a real etcd (3.4 or newer), without
  * TLS if its URLs begin with `http://`.
  */
-export type StoreConfig = { readonly servers: MayChange<readonly Address[]> } & (
+export type StoreConfig = { readonly servers: MaybeLive<readonly Address[]> } & (
   | { readonly type: 'kubelab' | 'etcd'; readonly tls: TlsMaterial }
   | { readonly type: 'etcd'; readonly plain: true }
 );
@@ -15,7 +15,7 @@ export type StoreConfig = { readonly servers: MayChange<readonly Address[]> } & 
 /** Values of kube-apiserver's flags. Empty if not set. */
 export interface StoreFlags {
   readonly store: string;
-  readonly servers: MayChange<readonly string[]>;
+  readonly servers: MaybeLive<readonly string[]>;
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
@@ -73,10 +73,10 @@ async function readTls(
 export async function openStore(
   context: WireContext,
   config: StoreConfig,
-  memberLost?: () => void,
+  onMemberLost?: () => void,
 ): Promise<Store> {
   const { servers, type } = config;
-  if (type === 'kubelab') return connectStore(context, { addresses: servers, tls: config.tls, memberLost });
+  if (type === 'kubelab') return connectStore(context, { addresses: servers, tls: config.tls, onMemberLost });
   // Imported on demand, because gRPC is a quarter of the code that an apiserver would load.
   const { connectEtcd } = await import('@kubelab/store/etcd');
   return connectEtcd(context, {

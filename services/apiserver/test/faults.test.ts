@@ -15,11 +15,11 @@ import { configMapsPath, startWatch } from './watching.js';
 /** Longer than any test, so that only healing ends a wait. */
 const delayMs = 600_000;
 let server: TestServer;
-let injections = 0;
+let faultCount = 0;
 
-function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
-  injections += 1;
-  const handle = server.apiserver.faults.add(`t${injections}`, { kind: 'api', ...fault });
+function injectFault(t: Test, fault: Omit<ApiFault, 'kind'>) {
+  faultCount += 1;
+  const handle = server.apiserver.faults.add(`t${faultCount}`, { kind: 'api', ...fault });
   t.teardown(handle.heal);
   return handle;
 }
@@ -81,7 +81,7 @@ async function testRequests(t: Test): Promise<void> {
       [{ name: 'w*' }, { name: 'x*' }],
     ];
     for (const [index, selection] of cases.flat().entries()) {
-      const fault = inject(t, { effect: 'fail', code: 500, ...selection });
+      const fault = injectFault(t, { effect: 'fail', code: 500, ...selection });
       t.equal(
         (await server.call('POST', configMapsPath, request)).code,
         index % 2 === 0 ? 500 : 201,
@@ -92,13 +92,13 @@ async function testRequests(t: Test): Promise<void> {
   });
 
   await t.test('an injected 409 rejects writes before they are applied, but not reads', async (t) => {
-    inject(t, { effect: 'fail', code: 409 });
+    injectFault(t, { effect: 'fail', code: 409 });
     t.match((await createConfigMap('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
     t.equal((await server.call('GET', `${configMapsPath}/refused`)).code, 404);
   });
 
   await t.test('a fault for all requests exempts the requests needed to heal it', async (t) => {
-    inject(t, { effect: 'fail', code: 429, retryAfterSeconds: 7 });
+    injectFault(t, { effect: 'fail', code: 429, retryAfterSeconds: 7 });
     t.match(await server.call('GET', configMapsPath), { code: 429, headers: { 'retry-after': '7' } });
     for (const path of ['/livez', '/apis']) t.equal((await server.call('GET', path)).code, 200);
     t.equal((await server.call('DELETE', '/apis/chaos.kubelab.dev/v1/faults/all')).code, 404);
@@ -109,13 +109,13 @@ async function testRequests(t: Test): Promise<void> {
   });
 
   await t.test('a delayed request is applied when the fault is healed, unless it timed out', async (t) => {
-    const fault = inject(t, { effect: 'delay', delayMs, verbs: ['create'] });
-    const late = createConfigMap('late');
+    const fault = injectFault(t, { effect: 'delay', delayMs, verbs: ['create'] });
+    const delayedCreate = createConfigMap('late');
     const body = { metadata: { name: 'too-late' } };
     t.equal((await server.call('POST', configMapsPath, { body, query: { timeout: '10ms' } })).code, 504);
     t.notOk(await configMapExists('late'));
     fault.heal();
-    t.equal((await late).code, 201);
+    t.equal((await delayedCreate).code, 201);
     t.notOk(await configMapExists('too-late'));
   });
 
@@ -138,7 +138,7 @@ async function testRequests(t: Test): Promise<void> {
 
 async function testTransports(t: Test): Promise<void> {
   await t.test('with a lost response, HTTP/2 and wire requests fail although they are applied', async (t) => {
-    inject(t, { effect: 'loseAnswer', verbs: ['create'] });
+    injectFault(t, { effect: 'loseAnswer', verbs: ['create'] });
     const [context, options] = wireArguments(server);
     const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
     const session = connect(`https://127.0.0.1:${server.apiserver.secureAddress.port}`, { ca, cert, key });
@@ -185,7 +185,7 @@ async function testTransports(t: Test): Promise<void> {
 async function testWatches(t: Test): Promise<void> {
   await t.test('holdWatch pauses a watch at the named object; healing ends it with 410', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
-    const fault = inject(t, { effect: 'holdWatch', name: 'h2' });
+    const fault = injectFault(t, { effect: 'holdWatch', name: 'h2' });
     for (const name of ['h1', 'h2', 'h3']) await createConfigMap(name);
     await revision();
     fault.heal();
@@ -196,8 +196,8 @@ async function testWatches(t: Test): Promise<void> {
 
   await t.test('a watch stays paused until every holdWatch fault is healed', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
-    const firstFault = inject(t, { effect: 'holdWatch' });
-    inject(t, { effect: 'holdWatch' }).heal();
+    const firstFault = injectFault(t, { effect: 'holdWatch' });
+    injectFault(t, { effect: 'holdWatch' }).heal();
     await createConfigMap('held-twice');
     await revision();
     t.strictSame(watch.summaries(), []);
@@ -210,15 +210,15 @@ async function testWatches(t: Test): Promise<void> {
     const query = { resourceVersion: await revision(), allowWatchBookmarks: 'true', timeoutSeconds: '1' };
     for (const name of ['l1', 'l2']) await createConfigMap(name);
     await revision();
-    const lag = inject(t, { effect: 'lagWatch', delayMs, count: 1 });
-    inject(t, { effect: 'holdWatch', skip: 1 });
-    const late = await startWatch(server, query);
+    const lagFault = injectFault(t, { effect: 'lagWatch', delayMs, count: 1 });
+    injectFault(t, { effect: 'holdWatch', skip: 1 });
+    const laggingWatch = await startWatch(server, query);
     const pausedWatch = await startWatch(server, query);
     await pausedWatch.finished;
-    t.strictSame([late.summaries(), pausedWatch.summaries()], [[], []]);
-    lag.heal();
-    await late.finished;
-    t.strictSame(late.summaries(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
+    t.strictSame([laggingWatch.summaries(), pausedWatch.summaries()], [[], []]);
+    lagFault.heal();
+    await laggingWatch.finished;
+    t.strictSame(laggingWatch.summaries(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
   });
 
   await t.test(
@@ -226,8 +226,8 @@ async function testWatches(t: Test): Promise<void> {
     async (t) => {
       const watch = await startWatch(server, { resourceVersion: await revision() });
       t.teardown(watch.stop);
-      inject(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
-      inject(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
+      injectFault(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
+      injectFault(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
       const startedMs = performance.now();
       await createConfigMap('l3');
       await eventually('the event', () => watch.events.length === 1);
@@ -239,7 +239,7 @@ async function testWatches(t: Test): Promise<void> {
 async function testStaleLists(t: Test): Promise<void> {
   await createConfigMap('old');
   const revisionBefore = await revision();
-  const fault = inject(t, { effect: 'staleList', resource: 'configmaps' });
+  const fault = injectFault(t, { effect: 'staleList', resource: 'configmaps' });
   await server.call('DELETE', `${configMapsPath}/old`);
   const revisionAfter = await revision();
   const fieldSelector = 'metadata.name=old';
@@ -251,7 +251,7 @@ async function testStaleLists(t: Test): Promise<void> {
   t.equal(await countListed({ resourceVersion: revisionAfter, resourceVersionMatch }), 0, 'never older than requested');
   t.equal(await countListed({}), 0, 'a consistent list is current');
   t.match(fault.warnings, [/without a resourceVersion/]);
-  t.match(inject(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);
+  t.match(injectFault(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);
   const watchList = {
     fieldSelector,
     resourceVersionMatch,

@@ -72,7 +72,7 @@ export class FaultyStore implements Store {
       delay: async () => {
         if (this.watchDelayMs > 0) await new Promise((resolve) => setTimeout(resolve, this.watchDelayMs));
       },
-      over: () => this.#watches.delete(watch),
+      onEnd: () => this.#watches.delete(watch),
     });
     this.#watches.add(watch);
     return watch;
@@ -125,10 +125,10 @@ class BreakableWatch implements StoreWatch {
   readonly #onEnd: () => void;
   #error: StoreError | undefined;
 
-  constructor(watch: StoreWatch, hooks: { readonly delay: () => Promise<void>; readonly over: () => void }) {
+  constructor(watch: StoreWatch, hooks: { readonly delay: () => Promise<void>; readonly onEnd: () => void }) {
     this.#watch = watch;
     this.#delay = hooks.delay;
-    this.#onEnd = hooks.over;
+    this.#onEnd = hooks.onEnd;
   }
 
   requestProgress(): void {

@@ -3,7 +3,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { holdSeatsUntilRead } from '../src/endpoints/held-streams.js';
 import { Classifier } from '../src/flow/classify.js';
-import { rebalanceSeats, limitsOf } from '../src/flow/concurrency.js';
+import { rebalanceSeats, computeLimits } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { seatsOf } from '../src/flow/seats.js';
 import { dealHand } from '../src/flow/shuffle-sharding.js';
@@ -16,19 +16,19 @@ import { admin, eventually, readyServer } from './harness.js';
 const schemas = flowControlObjects.flatMap(([, object]) =>
   object.kind === 'FlowSchema' ? [{ schema: object as FlowSchema }] : [],
 );
-const levels = flowControlObjects.flatMap(([, object]) =>
+const defaultLevels = flowControlObjects.flatMap(([, object]) =>
   object.kind === 'PriorityLevelConfiguration' ? [object as PriorityLevelConfiguration] : [],
 );
 const authenticatedGroup = 'system:authenticated';
 
 t.test('the matching FlowSchema with the lowest precedence applies', async (t) => {
   const classifier = new Classifier(schemas);
-  const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x';
+  const leasePath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x';
   const cases: readonly (readonly [string, readonly string[], 'GET' | 'PUT', string, string])[] = [
     ['kubernetes-admin', ['system:masters', authenticatedGroup], 'GET', '/api/v1/pods', 'exempt'],
     ['system:anonymous', ['system:unauthenticated'], 'GET', '/livez', 'probes'],
     ['system:anonymous', ['system:unauthenticated'], 'GET', '/version', 'global-default'],
-    ['system:kube-scheduler', [authenticatedGroup], 'PUT', lease, 'system-leader-election'],
+    ['system:kube-scheduler', [authenticatedGroup], 'PUT', leasePath, 'system-leader-election'],
     ['system:kube-scheduler', [authenticatedGroup], 'GET', '/api/v1/pods', 'kube-scheduler'],
     [
       'system:node:a',
@@ -77,7 +77,7 @@ t.test('a flow always gets the same set of distinct queues', async (t) => {
 });
 
 t.test('priority levels share seats: they lend unused ones, and get them back', async (t) => {
-  const limits = limitsOf(levels, 600);
+  const limits = computeLimits(defaultLevels, 600);
   t.strictSame(limits.get('global-default'), { nominal: 49, lower: 24, upper: 600 });
   t.strictSame(limits.get('exempt'), { nominal: 0, lower: 0, upper: 600 });
   const makeDemands = (seatsByLevel: Readonly<Record<string, number>>) =>
@@ -114,19 +114,19 @@ const makeLevelConfig = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration =
   spec: { type: 'Limited', limited: { limitResponse: { type, ...(type === 'Queue' ? { queuing } : {}) } } },
 });
 
-function levelOf(type: 'Queue' | 'Reject', limit: number) {
+function createLevel(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
   const rejectionReasons: string[] = [];
   const observer = { rejected: (_schema: string, reason: string) => rejectionReasons.push(reason), waited: () => {} };
   const level = new PriorityLevel(simulation.world('a'), makeLevelConfig(type), observer);
-  level.limit = limit;
+  level.seatLimit = limit;
   const acquire = (who: string, seats = 1, signal = new AbortController().signal) =>
     level.acquire({ schema: 's', distinguisher: () => who, seats, signal });
   return { simulation, level, refusals: rejectionReasons, acquire };
 }
 
 t.test('without queues, one request too many is rejected', async (t) => {
-  const { refusals: rejectionReasons, acquire } = levelOf('Reject', 2);
+  const { refusals: rejectionReasons, acquire } = createLevel('Reject', 2);
   const releaseFirst = acquire('jane');
   acquire('jane');
   t.throws(() => acquire('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });
@@ -140,12 +140,12 @@ t.test('without queues, one request too many is rejected', async (t) => {
 });
 
 t.test('a flow with many requests does not delay others', async (t) => {
-  const { level, refusals: rejectionReasons, acquire } = levelOf('Queue', 1);
+  const { level, refusals: rejectionReasons, acquire } = createLevel('Queue', 1);
   const releaseRunning = acquire('elephant');
-  const order: string[] = [];
+  const dispatchOrder: string[] = [];
   const wait = (who: string) =>
     Promise.resolve(acquire(who)).then((release: Release) => {
-      order.push(who);
+      dispatchOrder.push(who);
       release();
     });
   const queuedRequests = [...Array(5).fill('elephant'), 'mouse'].map(wait);
@@ -157,12 +157,12 @@ t.test('a flow with many requests does not delay others', async (t) => {
   t.strictSame(rejectionReasons, ['queue-full']);
   if (!(releaseRunning instanceof Promise)) releaseRunning();
   await Promise.all(queuedRequests);
-  t.ok(order.indexOf('mouse') <= 1, order.join());
+  t.ok(dispatchOrder.indexOf('mouse') <= 1, dispatchOrder.join());
   t.equal(level.demandedSeats, 0);
 });
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
-  const { simulation, level, refusals: rejectionReasons, acquire } = levelOf('Queue', 4);
+  const { simulation, level, refusals: rejectionReasons, acquire } = createLevel('Queue', 4);
   const releaseRunning = acquire('a', 4);
   const disconnect = new AbortController();
   const cancelledRequest = Promise.resolve(acquire('b', 1, disconnect.signal));
@@ -179,7 +179,7 @@ t.test('a request leaves the queue when it waited too long or its client has dis
 });
 
 t.test('waiting requests start when their priority level becomes exempt', async (t) => {
-  const { level, acquire } = levelOf('Queue', 1);
+  const { level, acquire } = createLevel('Queue', 1);
   acquire('a');
   const queuedRequests = [acquire('b'), acquire('c')];
   level.config = { ...level.config, spec: { type: 'Exempt' } };
@@ -234,8 +234,8 @@ t.test('flow control in a running server', async (t) => {
     'x-kubernetes-pf-flowschema-uid': await uid('flowschemas/exempt'),
   });
 
-  const limited = { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } };
-  const spec = { type: 'Limited', limited: { ...limited, borrowingLimitPercent: 0 } };
+  const limitedSpec = { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } };
+  const spec = { type: 'Limited', limited: { ...limitedSpec, borrowingLimitPercent: 0 } };
   await call('POST', `${flowControlPath}/prioritylevelconfigurations`, { body: { metadata: { name: 'none' }, spec } });
   const rules = [
     {
@@ -243,14 +243,14 @@ t.test('flow control in a running server', async (t) => {
       nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['/version'] }],
     },
   ];
-  const made = await call('POST', `${flowControlPath}/flowschemas`, {
+  const createResponse = await call('POST', `${flowControlPath}/flowschemas`, {
     body: {
       metadata: { name: 'jane' },
       spec: { priorityLevelConfiguration: { name: 'none' }, matchingPrecedence: 50, rules },
     },
   });
-  t.equal(made.code, 201, made.text);
-  const createdUid = String(made.at('metadata.uid'));
+  t.equal(createResponse.code, 201, createResponse.text);
+  const createdUid = String(createResponse.at('metadata.uid'));
   await eventually('a new schema applies', async () => {
     return (await fetchHeadersAs(jane))['x-kubernetes-pf-flowschema-uid'] === createdUid;
   });

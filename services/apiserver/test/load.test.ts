@@ -29,7 +29,7 @@ t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
 
 t.test('a slow watcher is disconnected with an error, and its buffered events are freed', async (t) => {
   const queue = new EventQueue();
-  queue.overflow = () => queue.finish(Buffer.from('too slow'));
+  queue.onOverflow = () => queue.finish(Buffer.from('too slow'));
   for (let index = 0; index <= queueMax; index += 1) queue.push(Buffer.from('event'), undefined);
   const receivedEvents: string[] = [];
   for await (const { bytes } of queue.drain()) receivedEvents.push(Buffer.from(bytes).toString());
@@ -80,9 +80,9 @@ t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (
     metrics.text(),
     `# HELP s Seconds.\n# TYPE s histogram\ns_bucket{${label},le="1"} 1\ns_bucket{${label},le="2"} 2\ns_bucket{${label},le="+Inf"} 3\ns_sum{${label}} 5\ns_count{${label}} 3\n`,
   );
-  const many = metrics.counter('c', 'Many.', ['n']);
+  const overflowingCounter = metrics.counter('c', 'Many.', ['n']);
   // A metric keeps at most 2,000 series. The remaining 3,000 values are counted under "other".
-  for (let index = 0; index < 5_000; index += 1) many.add({ n: String(index) });
+  for (let index = 0; index < 5_000; index += 1) overflowingCounter.add({ n: String(index) });
   t.match(metrics.text(), /c\{n="other"\} 3000\n/);
 });
 
@@ -92,8 +92,8 @@ t.test('under load', async (t) => {
   const { call, world } = server;
 
   t.test('requests that take too long get status 504', async (t) => {
-    const never = new Promise<never>(() => {});
-    await t.rejects(withRequestTimeout(world, 20, never), {
+    const endlessRequest = new Promise<never>(() => {});
+    await t.rejects(withRequestTimeout(world, 20, endlessRequest), {
       code: 504,
       message: 'Timeout: request did not complete within the allotted timeout',
     });
@@ -128,13 +128,13 @@ t.test('under load', async (t) => {
     const events = stream[Symbol.asyncIterator]();
     await call('POST', path, { body: { metadata: { name: 'seen' } } });
     await events.next();
-    const metrics = async () => (await call('GET', '/metrics')).text;
-    t.match(await metrics(), /apiserver_longrunning_requests\{verb="WATCH",.*\} 1\n/);
-    t.match(await metrics(), /apiserver_watch_events_total\{group="",version="v1",kind="ConfigMap"\} 1\n/);
+    const fetchMetrics = async () => (await call('GET', '/metrics')).text;
+    t.match(await fetchMetrics(), /apiserver_longrunning_requests\{verb="WATCH",.*\} 1\n/);
+    t.match(await fetchMetrics(), /apiserver_watch_events_total\{group="",version="v1",kind="ConfigMap"\} 1\n/);
     stream.cancel();
     await events.next();
     await eventually('the seat is free', async () =>
-      /apiserver_longrunning_requests\{verb="WATCH",.*\} 0\n/.test(await metrics()),
+      /apiserver_longrunning_requests\{verb="WATCH",.*\} 0\n/.test(await fetchMetrics()),
     );
   });
 });

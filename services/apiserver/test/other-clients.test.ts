@@ -28,7 +28,7 @@ const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
 const openTransport = async (path: string) =>
   (await connectKubeconfig({ world, log: telemetry.log }, { path, userAgent: 'test' })).transport;
 
-function kubeconfigWith(user: object, cluster: object = {}): string {
+function writeKubeconfig(user: object, cluster: object = {}): string {
   const path = join(directory, 'test.conf');
   const config = {
     clusters: [{ name: 'c', cluster: { server: url, 'certificate-authority': 'ca.crt', ...cluster } }],
@@ -54,15 +54,15 @@ async function userOf(kubeconfig: string): Promise<unknown> {
 t.test('a kubeconfig provides certificates and tokens, inline or in adjacent files', async (t) => {
   writeFileSync(join(directory, 'token'), `${token}\n`);
   t.equal(
-    await userOf(kubeconfigWith({ 'client-certificate': 'admin.crt', 'client-key': 'admin.key' })),
+    await userOf(writeKubeconfig({ 'client-certificate': 'admin.crt', 'client-key': 'admin.key' })),
     'kubernetes-admin',
   );
-  t.equal(await userOf(kubeconfigWith({ token })), robot);
-  t.equal(await userOf(kubeconfigWith({ tokenFile: 'token' })), robot);
-  const misnamed = new Client(await openTransport(kubeconfigWith({ token }, { 'tls-server-name': 'other' })));
-  await t.rejects(misnamed.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
-  t.equal(await userOf(kubeconfigWith({ token }, { 'tls-server-name': '127.0.0.1' })), robot);
-  await t.rejects(userOf(kubeconfigWith({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
+  t.equal(await userOf(writeKubeconfig({ token })), robot);
+  t.equal(await userOf(writeKubeconfig({ tokenFile: 'token' })), robot);
+  const wrongNameClient = new Client(await openTransport(writeKubeconfig({ token }, { 'tls-server-name': 'other' })));
+  await t.rejects(wrongNameClient.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
+  t.equal(await userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.0.0.1' })), robot);
+  await t.rejects(userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
 });
 
 t.test('a kubeconfig that cannot be used is refused, with its name and the reason', async (t) => {
@@ -77,7 +77,7 @@ t.test('a kubeconfig that cannot be used is refused, with its name and the reaso
     [{}, { 'certificate-authority-data': 'AAAA' }, /not in PEM format/],
   ];
   for (const [user, cluster, message] of cases)
-    await t.rejects(openTransport(kubeconfigWith(user, cluster)), message);
+    await t.rejects(openTransport(writeKubeconfig(user, cluster)), message);
 });
 
 t.test("a hosted program gets its host's identity only with the token in its kubeconfig", async (t) => {
@@ -105,7 +105,7 @@ t.test("a hosted program gets its host's identity only with the token in its kub
   t.equal(await userOf(kubeconfigPath), 'kubernetes-admin');
   const { cluster } = JSON.parse(Buffer.from(await world.disk.readFile(kubeconfigPath)).toString())
     .clusters[0];
-  t.equal(await userOf(kubeconfigWith({ token }, cluster)), robot);
-  t.equal(await userOf(kubeconfigWith({ token: 'wrong' }, cluster)), 401);
-  t.equal(await userOf(kubeconfigWith({}, cluster)), 401);
+  t.equal(await userOf(writeKubeconfig({ token }, cluster)), robot);
+  t.equal(await userOf(writeKubeconfig({ token: 'wrong' }, cluster)), 401);
+  t.equal(await userOf(writeKubeconfig({}, cluster)), 401);
 });

@@ -19,10 +19,10 @@ import { createInProcessTransport, type RunningApiserver, serveApiserver } from 
 import { openMemoryStore } from './test-store.js';
 
 const admin = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] };
-const limitMs = 3_600_000;
+const callTimeoutMs = 3_600_000;
 const eventsPerSecondMax = 20_000;
 
-let identity: Promise<TlsMaterial> | undefined;
+let sharedTls: Promise<TlsMaterial> | undefined;
 /**
  * Creates one certificate for all apiservers of a test file. Tests call the handler directly, so the
  * certificate is never verified.
@@ -56,8 +56,8 @@ export async function simulateApiserver(
   serviceCidr = '10.96.0.0/16',
   kubernetesVersion?: World['kubernetesVersion'],
 ): Promise<SimulatedApiserver> {
-  identity ??= testTls();
-  const tls = await identity;
+  sharedTls ??= testTls();
+  const tls = await sharedTls;
   const simulation = createSimulation({ seed });
   const world = { ...simulation.world('control-plane'), kubernetesVersion };
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
@@ -146,7 +146,7 @@ export class SimulatedCluster {
       await this.simulation.run({ untilMs: this.simulation.nowMs + 1_000, until });
       if (!settled) await sleep(5);
     }
-    await this.simulation.run({ untilMs: this.simulation.nowMs + limitMs, until });
+    await this.simulation.run({ untilMs: this.simulation.nowMs + callTimeoutMs, until });
     return promise;
   }
 

@@ -4,7 +4,7 @@ import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/
 import { isRecord } from '@kubelab/world/helpers';
 import type { ChaosEngine } from './engine.js';
 
-const origins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'];
+const knownOrigins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'];
 /**
  * Maximum number of fault records queued for a streaming client. A client that reads too slowly is
  * disconnected and has to start again.
@@ -24,7 +24,7 @@ export function createChaosService(engine: ChaosEngine): WireService {
       [chaosMethods.inject]: async ({ head }) => {
         const { fault, reason, origin, ignoredFlags } = isRecord(head) ? head : {};
         const record = await engine.inject(fault, {
-          origin: origins.find((known) => known === origin) ?? 'command',
+          origin: knownOrigins.find((known) => known === origin) ?? 'command',
           ...(typeof reason === 'string' ? { reason } : {}),
           ignoredFlags: Array.isArray(ignoredFlags) ? ignoredFlags.slice(0, ignoredFlagsMax).map(String) : [],
         });

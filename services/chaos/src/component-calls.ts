@@ -2,7 +2,7 @@ import type { ComponentFaults } from '@kubelab/component';
 import {
   currentValueOf,
   dialWire,
-  type MayChange,
+  type MaybeLive,
   noBytes,
   PerEntry,
   type WireClient,
@@ -23,7 +23,7 @@ export interface ComponentState {
 }
 
 /** Wire addresses by the names of components. */
-export type Addresses = MayChange<Readonly<Record<string, Address>>>;
+export type Addresses = MaybeLive<Readonly<Record<string, Address>>>;
 
 interface LazyConnection {
   /** Connects at the first call. */
@@ -76,7 +76,7 @@ export class ComponentCalls {
 
   async fetchFaults(name: string): Promise<ComponentFaults> {
     const head = await this.call(name, 'debug.faults', {});
-    if (isFaults(head)) return head;
+    if (isComponentFaults(head)) return head;
     throw new WireError('internal', `${name} sent an invalid response to debug.faults`);
   }
 
@@ -92,7 +92,7 @@ export class ComponentCalls {
   }
 }
 
-function isFaults(head: unknown): head is ComponentFaults {
+function isComponentFaults(head: unknown): head is ComponentFaults {
   return isRecord(head) && isRecord(head.links) && typeof head.skewMs === 'number';
 }
 

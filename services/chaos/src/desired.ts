@@ -6,8 +6,8 @@ import type { AppliedFaults } from './state-file.js';
 /** The faults that one component should have at the moment. */
 export interface DesiredFaults extends ProcessHold {
   /** Whether the component's certificate should be expired. */
-  readonly isExpired: boolean;
-  readonly links: ReadonlyMap<string, readonly WireFault[]>;
+  readonly hasExpiredCertificate: boolean;
+  readonly linkFaults: ReadonlyMap<string, readonly WireFault[]>;
   readonly disk: DiskFault | undefined;
   readonly skewMs: number;
   readonly dns: readonly DnsFault[];
@@ -17,16 +17,16 @@ export interface DesiredFaults extends ProcessHold {
 
 /** Combines all active effects on one component, by the rules in composition.ts of packages/chaos. Pure. */
 export function desiredFaultsOf(name: string, effects: readonly Effect[]): DesiredFaults {
-  const links = new Map<string, WireFault[]>();
+  const linkFaults = new Map<string, WireFault[]>();
   let disk: DiskFault | undefined;
   let skewMs = 0;
   let traffic = false;
   const dns: DnsFault[] = [];
-  const local = effects.filter(({ at }) => at === name);
-  for (const effect of local) {
+  const componentEffects = effects.filter(({ at }) => at === name);
+  for (const effect of componentEffects) {
     switch (effect.kind) {
       case 'link':
-        links.set(effect.to, [...(links.get(effect.to) ?? []), effect.fault]);
+        linkFaults.set(effect.to, [...(linkFaults.get(effect.to) ?? []), effect.fault]);
         break;
       case 'disk':
         disk = mergeDiskFaults(disk, effect.fault);
@@ -45,7 +45,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
       case 'down':
       case 'asleep':
       case 'certificate':
-        break; // Handled after the loop, by `processHoldOf` and `isExpired`.
+        break; // Handled after the loop, by `processHoldOf` and `hasExpiredCertificate`.
       case 'kill':
       case 'restart':
       case 'crash':
@@ -55,8 +55,8 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
         effect satisfies never;
     }
   }
-  const isExpired = local.some(({ kind }) => kind === 'certificate');
-  return { ...processHoldOf(local), isExpired, links, disk, skewMs, dns, traffic };
+  const hasExpiredCertificate = componentEffects.some(({ kind }) => kind === 'certificate');
+  return { ...processHoldOf(componentEffects), hasExpiredCertificate, linkFaults, disk, skewMs, dns, traffic };
 }
 
 function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFault {
@@ -73,16 +73,16 @@ export interface DebugCall {
 
 /**
  * Returns the calls that change a component's faults from the actual to the desired ones, or an empty list if
- * they match. Ignores links that are not in `owned`, because the engine did not set their faults. Pure.
+ * they match. Ignores links that are not in `ownedFaults`, because the engine did not set their faults. Pure.
  */
 export function reconcileCalls(
   desired: DesiredFaults,
   actual: ComponentFaults,
-  owned: AppliedFaults,
+  ownedFaults: AppliedFaults,
 ): DebugCall[] {
   const calls: DebugCall[] = [];
-  for (const to of new Set([...desired.links.keys(), ...owned.links])) {
-    const desiredList = desired.links.get(to);
+  for (const to of new Set([...desired.linkFaults.keys(), ...ownedFaults.links])) {
+    const desiredList = desired.linkFaults.get(to);
     const actualList = actual.links[to];
     if (desiredList === undefined) {
       if (actualList !== undefined) calls.push({ method: 'debug.links.clear', head: { to } });
@@ -90,11 +90,11 @@ export function reconcileCalls(
       calls.push({ method: 'debug.links.set', head: { to, faults: desiredList } });
     }
   }
-  if (owned.world && !sameDisk(desired.disk, actual.disk))
+  if (ownedFaults.world && !sameDisk(desired.disk, actual.disk))
     calls.push({ method: 'debug.disk.set', head: desired.disk ?? {} });
-  if (owned.world && desired.skewMs !== actual.skewMs)
+  if (ownedFaults.world && desired.skewMs !== actual.skewMs)
     calls.push({ method: 'debug.clock.set', head: { skewMs: desired.skewMs } });
-  if (owned.world && !sameFaults(desired.dns, actual.dns ?? []))
+  if (ownedFaults.world && !sameFaults(desired.dns, actual.dns ?? []))
     calls.push({ method: 'debug.dns.set', head: { faults: desired.dns } });
   return calls;
 }

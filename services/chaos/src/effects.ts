@@ -61,7 +61,7 @@ function resolverOf(cluster: ClusterView): Resolver {
     site: cluster.site,
     instances: (target, field) => resolveTargets(target, field, cluster),
     healableInstances: (target) => targetsExceptEngine(target, cluster),
-    links: requireLinks,
+    faultableLinks: requireLinks,
   };
 }
 
@@ -86,14 +86,14 @@ function requireSelectors(fault: TrafficFault): void {
  * `mayBeEmpty` is set.
  */
 function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = false } = {}): readonly Link[] {
-  const linked = pairs.filter(({ from, to }) => areLinked(from, to));
+  const linkedPairs = pairs.filter(({ from, to }) => areLinked(from, to));
   const [firstPair] = pairs;
-  if (linked.length === 0 && !mayBeEmpty)
+  if (linkedPairs.length === 0 && !mayBeEmpty)
     throw new FaultError(
       `fault.${field}`,
       firstPair === undefined ? 'there is no link between these components' : explainMissingLink(firstPair.from, firstPair.to),
     );
-  return linked;
+  return linkedPairs;
 }
 
 /** Resolves a target, but rejects the chaos engine, which must keep running to heal the fault. */

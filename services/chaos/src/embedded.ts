@@ -45,7 +45,7 @@ export class EmbeddedEngine implements FaultEngine {
   readonly #records = new Map<string, FaultRecord>();
   readonly #activeFaults = new Map<string, { readonly appliedFault: AppliedFault; readonly timers: readonly Timer[] }>();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
-  #injections = 0;
+  #injectionCount = 0;
 
   constructor(world: World, applyFault: ApplyFault) {
     this.#world = world;
@@ -71,8 +71,8 @@ export class EmbeddedEngine implements FaultEngine {
     const { clock, timers } = this.#world;
     const { durationMs, ...withoutDuration } = fault;
     const appliedFault = await this.#applyFault(withoutDuration);
-    this.#injections += 1;
-    const id = `f${this.#injections}`;
+    this.#injectionCount += 1;
+    const id = `f${this.#injectionCount}`;
     const record: FaultRecord = {
       ...options,
       id,
@@ -93,8 +93,8 @@ export class EmbeddedEngine implements FaultEngine {
     return record;
   }
 
-  async heal(only?: string): Promise<HealResponse> {
-    const faultsToHeal = [...this.#activeFaults].filter(([id]) => only === undefined || id === only);
+  async heal(faultId?: string): Promise<HealResponse> {
+    const faultsToHeal = [...this.#activeFaults].filter(([id]) => faultId === undefined || id === faultId);
     for (const [id, { appliedFault, timers }] of faultsToHeal) {
       for (const timer of timers) timer.cancel();
       await appliedFault.heal();

@@ -18,7 +18,7 @@ import { blockingFaultOf, currentWarnings } from './overlaps.js';
 import type { ProcessControl } from './process-control.js';
 import { isLasting, Reconciler } from './reconciler.js';
 import { reconfigured } from './reconfigure.js';
-import { instancesOf, isHelper, type ResolveDependencies, readFault, resolveFault } from './resolve.js';
+import { instancesOf, isSupportingEffect, type ResolveDependencies, readFault, resolveFault } from './resolve.js';
 import { type EngineState, type FaultEntry, isActive, type StateStorage } from './state-file.js';
 import { healUntrackedFaults } from './sweep.js';
 import { withActivity } from './traffic.js';
@@ -132,8 +132,8 @@ export class ChaosEngine {
     const { origin, reason, object, ignoredFlags = [] } = options;
     const fault = readFault(faultInput);
     const { effects, selected, ...resolved } = await resolveFault(this.#dependencies, fault);
-    const ignored = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
-    const warnings = [...ignored, ...resolved.warnings];
+    const flagWarnings = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
+    const warnings = [...flagWarnings, ...resolved.warnings];
     await this.#beforeFaultHook();
     const newRecord: Omit<FaultRecord, 'id'> = {
       fault,
@@ -229,15 +229,15 @@ export class ChaosEngine {
         ];
         this.#store.update(id, { effects, warnings });
       }
-      const isOver = effects.every(({ kind }) => kind === 'pods' || kind === 'crash');
+      const isInstantaneous = effects.every(({ kind }) => kind === 'pods' || kind === 'crash');
       await this.#updateRecord(id, {
-        ...(isOver ? { state: 'healed', targets, healedAtMs: clock.nowMs() } : { state: 'active' }),
+        ...(isInstantaneous ? { state: 'healed', targets, healedAtMs: clock.nowMs() } : { state: 'active' }),
         ...(problems.length === 0 ? {} : { error: problems.join('; ') }),
       });
       this.#scheduleHeal(id);
     } catch (error) {
       await this.#updateRecord(id, { state: 'failed', error: messageOf(error), healedAtMs: clock.nowMs() });
-      const undone = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.keep(name));
+      const undone = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.reconcile(name));
       await Promise.race([Promise.all(undone), timers.sleep(undoTimeoutMs)]);
       throw error;
     } finally {
@@ -348,7 +348,7 @@ export class ChaosEngine {
     const entries = this.#store.unfinished.filter(({ record }) => record.state === 'active');
     const problems = new Map<string, string>();
     const reconcile = async (name: string) => {
-      const problem = await this.#reconciler.keep(name);
+      const problem = await this.#reconciler.reconcile(name);
       if (problem !== undefined) problems.set(name, problem);
     };
     await Promise.all([...this.#reconciler.affectedComponents].map(reconcile));
@@ -361,13 +361,13 @@ export class ChaosEngine {
    */
   async #checkHealed(entry: FaultEntry, problems: ReadonlyMap<string, string>): Promise<void> {
     const { record, ending } = entry;
-    const effects = entry.effects.filter((effect) => !isHelper(record.fault, effect));
+    const effects = entry.effects.filter((effect) => !isSupportingEffect(record.fault, effect));
     const awaitedEffects = effects.filter((effect) => !isLasting(effect) || ending);
     const isOngoing = !ending && effects.some(isLasting);
     const recovered = await Promise.all(awaitedEffects.map((effect) => this.#hasRecovered(effect, entry)));
-    const latest = this.#store.get(record.id);
+    const latestEntry = this.#store.get(record.id);
     // A concurrent check has already changed the record.
-    if (latest?.record.state !== record.state || latest.ending !== ending) return;
+    if (latestEntry?.record.state !== record.state || latestEntry.ending !== ending) return;
     const obstacles = [
       ...instancesOf(effects).flatMap((name) => problems.get(name) ?? []),
       ...instancesOf(awaitedEffects.filter((_, index) => ending && !recovered[index])).flatMap((name) => {
@@ -381,8 +381,8 @@ export class ChaosEngine {
       await this.#updateRecord(record.id, { state: 'healed', healedAtMs, error: undefined });
       return;
     }
-    const hasNewWarnings = String(this.#warningsOf(latest)) !== String(latest.record.warnings ?? []);
-    if (error !== latest.record.error || hasNewWarnings) await this.#updateRecord(record.id, { error });
+    const hasNewWarnings = String(this.#warningsOf(latestEntry)) !== String(latestEntry.record.warnings ?? []);
+    if (error !== latestEntry.record.error || hasNewWarnings) await this.#updateRecord(record.id, { error });
   }
 
   /**
@@ -425,7 +425,7 @@ export class ChaosEngine {
     const effects = this.#store.activeEntries.flatMap((entry) => entry.effects);
     if (ending && effects.some(({ kind, at }) => kind === 'certificate' && at === name)) return false;
     try {
-      const isExpired = await processes.isExpired(name);
+      const isExpired = await processes.hasExpiredCertificate(name);
       if (isExpired && ending) await this.#reconciler.replaceProcess(name, 'renew');
       return isExpired;
     } catch (error) {

@@ -166,9 +166,9 @@ export class FaultController {
     const object = this.#informer.get(name);
     if (object === undefined) return undefined;
     if (object.metadata.deletionTimestamp !== undefined) return this.#finalize(object);
-    let intent: ParsedFaultSpec;
+    let faultSpec: ParsedFaultSpec;
     try {
-      intent = parseFaultSpec(object.spec);
+      faultSpec = parseFaultSpec(object.spec);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       await this.#writeStatus(object, { phase: 'Failed', message: error.message });
@@ -176,16 +176,16 @@ export class FaultController {
     }
     // The watch delivers the changed object, which triggers another reconciliation.
     if (await this.#addFinalizer(object)) return undefined;
-    return this.#injectIfDue(object, intent);
+    return this.#injectIfDue(object, faultSpec);
   }
 
-  async #injectIfDue(object: FaultObject, intent: ParsedFaultSpec): Promise<ReconcileResult | undefined> {
+  async #injectIfDue(object: FaultObject, faultSpec: ParsedFaultSpec): Promise<ReconcileResult | undefined> {
     const { world, engine } = this.#dependencies;
     const uid = object.metadata.uid ?? '';
     const planInput = () => ({
       uid,
       createdAtMs: Date.parse(object.metadata.creationTimestamp ?? ''),
-      schedule: intent.schedule,
+      schedule: faultSpec.schedule,
       status: object.status ?? {},
       records: this.#recordsOf(object),
       nowMs: world.clock.nowMs(),
@@ -196,22 +196,22 @@ export class FaultController {
     if (
       lastPhase === 'Failed' &&
       injections === undefined &&
-      isStrict(intent.fault) &&
-      intent.schedule.everyMs === undefined
+      isStrict(faultSpec.fault) &&
+      faultSpec.schedule.everyMs === undefined
     )
       return undefined;
-    const { inject } = planObject(planInput());
+    const { dueInjection } = planObject(planInput());
     let rejection: WireError | undefined;
-    if (inject !== undefined) {
+    if (dueInjection !== undefined) {
       try {
-        const reason = intent.reason ?? `fault/${object.metadata.name}`;
-        await engine.inject(intent.fault, { origin: 'object', reason, object: injectionKey(uid, inject) });
+        const reason = faultSpec.reason ?? `fault/${object.metadata.name}`;
+        await engine.inject(faultSpec.fault, { origin: 'object', reason, object: injectionKey(uid, dueInjection) });
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         rejection = error;
       }
     }
-    const { status, recheckAfterMs, inject: stillDue } = planObject(planInput());
+    const { status, recheckAfterMs, dueInjection: stillDue } = planObject(planInput());
     if (rejection !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const isTemporary = rejection.code === 'unavailable';
@@ -219,11 +219,11 @@ export class FaultController {
         phase: isTemporary ? 'Pending' : 'Failed',
         message: rejection.message,
       });
-      const requeueAfterMs = isTemporary ? retryMs : intent.schedule.everyMs;
+      const requeueAfterMs = isTemporary ? retryMs : faultSpec.schedule.everyMs;
       return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
     }
     const { record, phase, message } = status;
-    const target = targetText(intent.fault);
+    const target = targetText(faultSpec.fault);
     await this.#writeStatus(object, {
       phase,
       message,
@@ -288,19 +288,19 @@ export class FaultController {
   /** Writes the status if it changed, and an Event if the phase changed. */
   async #writeStatus(object: FaultObject, status: FaultObjectStatus): Promise<void> {
     const oldStatus = object.status ?? {};
-    const merged = { ...oldStatus, ...status };
+    const newStatus = { ...oldStatus, ...status };
     // Remove the end time of the previous injection.
-    if (status.phase === 'Injected' || status.phase === 'Pending') merged.healedAt = undefined;
-    if ((merged.phase === 'Injected' || merged.phase === 'Healed') && merged.injectedAt !== undefined)
-      merged.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: merged.injectedAt }];
-    if (deepEqual(JSON.parse(JSON.stringify(merged)), oldStatus)) return;
+    if (status.phase === 'Injected' || status.phase === 'Pending') newStatus.healedAt = undefined;
+    if ((newStatus.phase === 'Injected' || newStatus.phase === 'Healed') && newStatus.injectedAt !== undefined)
+      newStatus.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: newStatus.injectedAt }];
+    if (deepEqual(JSON.parse(JSON.stringify(newStatus)), oldStatus)) return;
     const { name } = object.metadata;
     await this.#faultClient.patch({ name, subresource: 'status' }, 'merge', {
-      status: { ...merged, healedAt: merged.healedAt ?? null },
+      status: { ...newStatus, healedAt: newStatus.healedAt ?? null },
     });
-    if (merged.phase === oldStatus.phase && merged.id === oldStatus.id) return;
-    const type = merged.phase === 'Failed' ? 'Warning' : 'Normal';
-    this.#eventRecorder.record(object, { type, reason: merged.phase ?? 'Pending', message: merged.message ?? '' });
+    if (newStatus.phase === oldStatus.phase && newStatus.id === oldStatus.id) return;
+    const type = newStatus.phase === 'Failed' ? 'Warning' : 'Normal';
+    this.#eventRecorder.record(object, { type, reason: newStatus.phase ?? 'Pending', message: newStatus.message ?? '' });
   }
 }
 

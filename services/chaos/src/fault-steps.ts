@@ -43,8 +43,8 @@ export function createFaultStepRecorder(tracer: Tracer): (record: FaultRecord) =
     }
     injectionTimes.delete(id);
     const hitsText = hits === undefined ? '' : `, after ${describeHits({ hits })}`;
-    const outcome =
+    const outcomeText =
       state === 'healed' ? `finds that fault ${id} is over${hitsText}` : `could not inject ${id}: ${error}`;
-    tracer.recordStep({ kind: 'fault.healed', subject, text: outcome, causes });
+    tracer.recordStep({ kind: 'fault.healed', subject, text: outcomeText, causes });
   };
 }

@@ -25,7 +25,7 @@ export class FaultStore {
    * The faults that the engine has applied and must later undo, by component name. Call save() after a
    * change.
    */
-  readonly owned: Map<string, AppliedFaults>;
+  readonly appliedFaults: Map<string, AppliedFaults>;
   readonly #entries: Map<string, FaultEntry>;
   readonly #stateFile: StateStorage;
   readonly #log: Logger;
@@ -38,7 +38,7 @@ export class FaultStore {
     this.#log = log;
     this.#nextId = state.next;
     this.#entries = new Map(state.entries.map((entry) => [entry.record.id, entry]));
-    this.owned = new Map(Object.entries(state.owned));
+    this.appliedFaults = new Map(Object.entries(state.owned));
   }
 
   /** Oldest first. */
@@ -102,7 +102,7 @@ export class FaultStore {
   }
 
   async #write(newEntries: readonly FaultEntry[]): Promise<void> {
-    const owned = Object.fromEntries(this.owned);
+    const owned = Object.fromEntries(this.appliedFaults);
     try {
       await this.#stateFile.write({ next: this.#nextId + newEntries.length, entries: [...this.allEntries, ...newEntries], owned });
       this.#needsSave = false;

@@ -3,7 +3,7 @@ import { type Effect, isStrict, nodeFaultMethods, type PodSelection } from '@kub
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import { isLasting, type Reconciler } from './reconciler.js';
-import { instancesOf, isHelper } from './resolve.js';
+import { instancesOf, isSupportingEffect } from './resolve.js';
 import type { FaultEntry } from './state-file.js';
 
 const crashDeadlineMs = 20_000;
@@ -34,20 +34,20 @@ export function applyFault(dependencies: InjectionDependencies, entry: FaultEntr
 }
 
 async function applyLastingEffects(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
-  const reconcileAll = (instanceNames: readonly string[]) => Promise.all(instanceNames.map((name) => reconciler.keep(name)));
-  const targetNames = instancesOf(effects.filter((effect) => !isHelper(record.fault, effect)));
-  // First update the components that only help to enforce the fault (see `isHelper`). Otherwise a kube-proxy
+  const reconcileAll = (instanceNames: readonly string[]) => Promise.all(instanceNames.map((name) => reconciler.reconcile(name)));
+  const targetNames = instancesOf(effects.filter((effect) => !isSupportingEffect(record.fault, effect)));
+  // First update the components that only help to enforce the fault (see `isSupportingEffect`). Otherwise a kube-proxy
   // could acknowledge data for a pod that is already isolated.
   await reconcileAll(instancesOf(effects).filter((name) => !targetNames.includes(name)));
   const results = await reconcileAll(targetNames);
   const problems = results.filter((problem) => problem !== undefined);
-  const isRequired = (name: string | undefined) =>
+  const isRequiredTarget = (name: string | undefined) =>
     isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
   const hasNodeGoneDown = effects.some(
     (effect) => effect.kind === 'down' && effect.wholeNode && results[targetNames.indexOf(effect.at)] === undefined,
   );
-  const hasRequiredTargetFailed = results.some((problem, index) => problem !== undefined && isRequired(targetNames[index]));
+  const hasRequiredTargetFailed = results.some((problem, index) => problem !== undefined && isRequiredTarget(targetNames[index]));
   // The injection fails if all targets failed, or if a required target failed. In the second case, it counts
   // as partial instead if a whole node has already gone down, because the loss of its pods cannot be undone.
   if ((hasRequiredTargetFailed && !hasNodeGoneDown) || (targetNames.length > 0 && problems.length === targetNames.length))

@@ -26,20 +26,20 @@ export async function killPods(
     const chosenNames = pickRandom(world, candidateNames, count);
     if (chosenNames.length === 0)
       throw new WireError('notFound', `no pod in namespace ${namespace} has the labels ${selector}`);
-    const killed: string[] = [];
+    const killedPods: string[] = [];
     for (const pod of chosenNames) {
       try {
         await podClient.delete({ namespace, name: pod }, { gracePeriodSeconds: 0 });
-        killed.push(`${namespace}/${pod}`);
+        killedPods.push(`${namespace}/${pod}`);
       } catch (error) {
         // Somebody else deleted the pod first. This is an error only if the pod was chosen by name.
         if (isNotFound(error) && name === undefined) continue;
-        if (killed.length === 0 || !(error instanceof ApiError)) throw error;
+        if (killedPods.length === 0 || !(error instanceof ApiError)) throw error;
         onPartialFailure(`${namespace}/${pod}: ${error.message}`);
         break;
       }
     }
-    return killed;
+    return killedPods;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     throw new WireError(isNotFound(error) ? 'notFound' : 'unavailable', error.message, { cause: error });

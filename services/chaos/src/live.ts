@@ -3,7 +3,7 @@ import type { Client } from '@kubelab/client';
 import { requireOperator } from '@kubelab/component';
 import { connectStore, type Store, StoreError } from '@kubelab/store';
 import { recordObservation } from '@kubelab/telemetry/connections';
-import { type MayChange, noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
+import { type MaybeLive, noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentCalls } from './component-calls.js';
@@ -27,7 +27,7 @@ export interface LiveDependencies {
   readonly client: Client;
   readonly engine: ChaosEngine;
   readonly calls: ComponentCalls;
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
   readonly httpFailure: typeof probeHttp;
@@ -116,7 +116,7 @@ function openScenarioDependencies(
     stores.set(member, store);
     return probeWrite(store, `${world.clock.nowMs()}`);
   };
-  const notReady = async () => {
+  const unreadyComponents = async () => {
     const states = await Promise.all(
       calls.componentNames.map(async (name) => ({ name, ready: await isComponentReady(calls, name) })),
     );
@@ -130,7 +130,7 @@ function openScenarioDependencies(
       client,
       engine,
       verdict,
-      notReady,
+      unreadyComponents,
       writeThrough,
       httpGet,
       silence,

@@ -16,7 +16,7 @@ import {
   type FaultPod,
   kindOf,
   type LookupResults,
-  type Lookups,
+  type RequiredLookups,
   type NodeFacts,
   nodeFaultMethods,
   type Peer,
@@ -40,7 +40,7 @@ const clusterServices = {
 export async function lookUp(
   client: Client,
   calls: ComponentCalls,
-  lookups: Lookups,
+  lookups: RequiredLookups,
 ): Promise<LookupResults> {
   const kubelets = calls.componentNames.filter((name) => kindOf(name) === 'kubelet');
   const podsByTarget = new Map<string, readonly FaultPod[]>();
@@ -57,9 +57,9 @@ export async function lookUp(
     podsByTarget.set(target, resolvedTarget.pods);
     nodesByTarget.set(target, resolvedTarget.nodes);
   }
-  const inspected = lookups.inspects ? [...new Set([...nodesByTarget.values()].flat())] : [];
+  const nodesToInspect = lookups.needsNodeFacts ? [...new Set([...nodesByTarget.values()].flat())] : [];
   const factsByNode = new Map(
-    await Promise.all(inspected.map(async (node) => [node, await inspect(calls, node)] as const)),
+    await Promise.all(nodesToInspect.map(async (node) => [node, await inspectNode(calls, node)] as const)),
   );
   const peers = new Map(
     await Promise.all(
@@ -87,9 +87,9 @@ async function resolveTarget(
   if (placement === undefined) {
     return { pods: [], nodes: kubelets.filter((name) => [name, 'kubelet', '*'].includes(target)) };
   }
-  if (placement.is !== 'zone') {
+  if (placement.kind !== 'zone') {
     const pods = await findPods(client, placement.pods);
-    return { pods: placement.is === 'pods' ? pods : [], nodes: [...new Set(pods.map(({ node }) => node))] };
+    return { pods: placement.kind === 'pods' ? pods : [], nodes: [...new Set(pods.map(({ node }) => node))] };
   }
   const labelSelector = `topology.kubernetes.io/zone=${placement.zone}`;
   const { items } = await client.for<Node>(nodeKind).list({ labelSelector });
@@ -123,17 +123,17 @@ async function findPods(client: Client, podSet: PodSet): Promise<FaultPod[]> {
 }
 
 /** Returns the kubelet's information about its node, or an error message. */
-async function inspect(calls: ComponentCalls, node: string): Promise<NodeFacts | string> {
+async function inspectNode(calls: ComponentCalls, node: string): Promise<NodeFacts | string> {
   try {
     const response = await calls.call(node, nodeFaultMethods.inspect, {});
-    return isFacts(response) ? response : `the kubelet of ${node} returned invalid node information`;
+    return isNodeFacts(response) ? response : `the kubelet of ${node} returned invalid node information`;
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return `the kubelet of ${node} has to apply this fault, but does not respond: ${error.message}`;
   }
 }
 
-function isFacts(value: unknown): value is NodeFacts {
+function isNodeFacts(value: unknown): value is NodeFacts {
   const { ranges, pods } = propertiesOf(value);
   return Array.isArray(ranges) && Array.isArray(pods);
 }

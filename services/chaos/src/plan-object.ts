@@ -18,7 +18,7 @@ export interface PlanInput {
 
 export interface ObjectPlan {
   /** The zero-based index of the injection that is due now (a schedule can repeat a fault), or undefined. */
-  readonly inject: number | undefined;
+  readonly dueInjection: number | undefined;
   /** The delay until the next check. */
   readonly recheckAfterMs: number | undefined;
   readonly status: {
@@ -42,22 +42,22 @@ export function injectionKey(uid: string, index: number): string {
 export function planObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
   const injectionIndexes = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine drops old records, so the injection count in the object's status can be higher.
-  const injections = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));
-  const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
+  const injectionCount = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));
+  const record = records.find(({ object }) => object === injectionKey(uid, injectionCount - 1));
   const currentPhase = phaseOf(record, status);
   const isActive = record?.state === 'active' || record?.state === 'injecting';
-  const wait = { inject: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
-  if (isActive || injections >= schedule.times) return wait;
-  const lastAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
+  const wait = { dueInjection: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
+  if (isActive || injectionCount >= schedule.times) return wait;
+  const lastInjectedAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
   const dueAtMs =
-    injections === 0 || schedule.everyMs === undefined
+    injectionCount === 0 || schedule.everyMs === undefined
       ? createdAtMs + schedule.startAfterMs
-      : (Number.isNaN(lastAtMs) ? nowMs : lastAtMs) + schedule.everyMs;
-  if (dueAtMs <= nowMs) return { ...wait, inject: injections };
+      : (Number.isNaN(lastInjectedAtMs) ? nowMs : lastInjectedAtMs) + schedule.everyMs;
+  if (dueAtMs <= nowMs) return { ...wait, dueInjection: injectionCount };
   const remainingMs = dueAtMs - nowMs;
-  if (injections > 0) return { ...wait, recheckAfterMs: remainingMs };
+  if (injectionCount > 0) return { ...wait, recheckAfterMs: remainingMs };
   const message = `will be injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
-  return { inject: undefined, recheckAfterMs: remainingMs, status: { phase: 'Pending', message, record } };
+  return { dueInjection: undefined, recheckAfterMs: remainingMs, status: { phase: 'Pending', message, record } };
 }
 
 function phaseOf(

@@ -40,7 +40,7 @@ export interface ProcessControl {
   ensureRunning(request: ProcessRequest): Promise<void>;
   /** Restarts the process with an expired certificate. */
   expire(name: string): Promise<void>;
-  isExpired(name: string): Promise<boolean>;
+  hasExpiredCertificate(name: string): Promise<boolean>;
   /** Restarts the process with a new certificate. */
   renew(name: string): Promise<void>;
   close(): Promise<void>;
@@ -119,7 +119,7 @@ export function supervisorControl(
       await runAction('start', request);
     },
     expire: (name) => runAction('expire', { name, wholeNode: false }),
-    isExpired: async (name) => typeof (await statusOf(name)).certificateExpired === 'string',
+    hasExpiredCertificate: async (name) => typeof (await statusOf(name)).certificateExpired === 'string',
     renew: (name) => {
       const renewal =
         renewals.get(name) ??

@@ -37,12 +37,12 @@ export interface ReconcilerDependencies {
  */
 export class Reconciler {
   readonly #dependencies: ReconcilerDependencies;
-  readonly #owned: Map<string, AppliedFaults>;
+  readonly #appliedFaults: Map<string, AppliedFaults>;
   readonly #queues = new Map<string, Promise<unknown>>();
 
   constructor(dependencies: ReconcilerDependencies) {
     this.#dependencies = dependencies;
-    this.#owned = dependencies.store.owned;
+    this.#appliedFaults = dependencies.store.appliedFaults;
     // The previous engine may have applied or undone any unfinished fault without saving that.
     const effects = dependencies.store.unfinished.flatMap((entry) => entry.effects);
     for (const effect of effects) {
@@ -55,21 +55,21 @@ export class Reconciler {
   /** The components that have faults or still have to be healed. */
   get affectedComponents(): ReadonlySet<string> {
     const lastingEffects = this.#activeEffects().filter(isLasting);
-    return new Set([...this.#owned.keys(), ...lastingEffects.map(({ at }) => at)]);
+    return new Set([...this.#appliedFaults.keys(), ...lastingEffects.map(({ at }) => at)]);
   }
 
   /**
    * Updates one component. Resolves with undefined on success, or else with the reason of the failure. Calls
    * for the same component run one after the other.
    */
-  keep(name: string): Promise<string | undefined> {
+  reconcile(name: string): Promise<string | undefined> {
     return this.#runSerially(name, () => this.#reconcile(name));
   }
 
   /** Updates the components that have no call in progress. */
   async updateIdle(): Promise<void> {
-    const idle = [...this.affectedComponents].filter((name) => !this.#queues.has(name));
-    await Promise.all(idle.map((name) => this.keep(name)));
+    const idleNames = [...this.affectedComponents].filter((name) => !this.#queues.has(name));
+    await Promise.all(idleNames.map((name) => this.reconcile(name)));
   }
 
   /**
@@ -79,17 +79,17 @@ export class Reconciler {
   replaceProcess(name: string, action: 'kill' | 'restart' | 'expire' | 'renew'): Promise<void> {
     const { processes } = this.#dependencies;
     return this.#runSerially(name, async () => {
-      const isCertificate = action === 'expire' || action === 'renew';
-      if (isCertificate && (await processes.isExpired(name)) === (action === 'expire')) return;
+      const isCertificateAction = action === 'expire' || action === 'renew';
+      if (isCertificateAction && (await processes.hasExpiredCertificate(name)) === (action === 'expire')) return;
       const { process, pods } = this.#desiredFaultsOf(name);
-      if (isCertificate || process === 'running') await processes[action](name);
+      if (isCertificateAction || process === 'running') await processes[action](name);
       if (process !== 'asleep') return;
-      if (!isCertificate)
+      if (!isCertificateAction)
         await processes.stop({ name, wholeNode: false, killed: action === 'kill', from: 'asleep' });
       await processes.pause({
         name,
         wholeNode: pods === 'frozen',
-        from: isCertificate ? 'running' : 'down',
+        from: isCertificateAction ? 'running' : 'down',
       });
     });
   }
@@ -125,8 +125,8 @@ export class Reconciler {
     const { store } = this.#dependencies;
     const entries = store.activeEntries.filter(({ effects }) => effects.some(({ at }) => at === name));
     const requireCurrent = (): void => {
-      const ids = new Set(store.activeEntries.map(({ record }) => record.id));
-      if (!entries.every(({ record }) => ids.has(record.id))) throw new OutdatedUpdate();
+      const activeIds = new Set(store.activeEntries.map(({ record }) => record.id));
+      if (!entries.every(({ record }) => activeIds.has(record.id))) throw new OutdatedUpdate();
     };
     const setTraffic = (): Promise<void> =>
       this.setTrafficFaults(name, () => {
@@ -139,7 +139,7 @@ export class Reconciler {
   async #reconcile(name: string): Promise<string | undefined> {
     if (this.#dependencies.calls.addressOf(name) === undefined) {
       // A removed component has no faults left to heal.
-      if (this.#owned.delete(name)) await this.#dependencies.store.trySave();
+      if (this.#appliedFaults.delete(name)) await this.#dependencies.store.trySave();
       return undefined;
     }
     try {
@@ -148,9 +148,9 @@ export class Reconciler {
       this.#recordApplied(name, desiredFaults);
       await this.#reconcileProcess(update);
       // The component gets its other faults when it can be reached again.
-      if (desiredFaults.process !== 'running' || desiredFaults.isExpired) return undefined;
+      if (desiredFaults.process !== 'running' || desiredFaults.hasExpiredCertificate) return undefined;
       await this.#reconcileFaults(update);
-      if (this.#owned.get(name)?.traffic === true) await setTraffic();
+      if (this.#appliedFaults.get(name)?.traffic === true) await setTraffic();
       await this.#forgetHealed(name, desiredFaults);
       return undefined;
     } catch (error) {
@@ -165,30 +165,30 @@ export class Reconciler {
    * the same data from the stored fault, and the data is saved when the fault finishes.
    */
   #recordApplied(name: string, desired: DesiredFaults): void {
-    const previousFaults = this.#owned.get(name) ?? noFaults;
-    const links = [...new Set([...previousFaults.links, ...desired.links.keys()])];
+    const previousFaults = this.#appliedFaults.get(name) ?? noFaults;
+    const links = [...new Set([...previousFaults.links, ...desired.linkFaults.keys()])];
     const world = previousFaults.world || hasWorldFault(desired);
     const traffic = previousFaults.traffic === true || desired.traffic;
     const process = previousFaults.process ?? (desired.process === 'running' ? null : { wholeNode: false });
     if (links.length > 0 || world || traffic || process !== null)
-      this.#owned.set(name, { links, world, traffic, process });
+      this.#appliedFaults.set(name, { links, world, traffic, process });
   }
 
   /** Returns the state in which the engine has put a node's pods, or undefined if that is unknown. */
   #podsOf(name: string): PodsState | undefined {
-    const processFault = this.#owned.get(name)?.process;
+    const processFault = this.#appliedFaults.get(name)?.process;
     return processFault?.wholeNode === true ? processFault.pods : 'running';
   }
 
   #recordPods(name: string, pods: PodsState | undefined): void {
     const process = { wholeNode: pods !== 'running', pods };
-    this.#owned.set(name, { ...(this.#owned.get(name) ?? noFaults), process });
+    this.#appliedFaults.set(name, { ...(this.#appliedFaults.get(name) ?? noFaults), process });
   }
 
   /** Puts the process and its pods into the desired state. */
   async #reconcileProcess({ name, desiredFaults, requireCurrent, setTraffic }: Update): Promise<void> {
     const { processes, log } = this.#dependencies;
-    if (!this.#owned.get(name)?.process) return;
+    if (!this.#appliedFaults.get(name)?.process) return;
     const state = await processes.getState(name);
     if (state === desiredFaults.process && this.#podsOf(name) === desiredFaults.pods) return;
     const affectsPods = this.#podsOf(name) !== 'running' || desiredFaults.pods !== 'running';
@@ -226,22 +226,22 @@ export class Reconciler {
   }
 
   async #reconcileOrThrow(name: string): Promise<void> {
-    const problem = await this.keep(name);
+    const problem = await this.reconcile(name);
     if (problem !== undefined) throw new WireError('unavailable', `waiting for ${problem}`);
   }
 
   async #reconcileFaults({ name, desiredFaults, requireCurrent }: Update): Promise<void> {
     const { calls, log } = this.#dependencies;
-    const owned = this.#owned.get(name);
-    if (owned === undefined) return;
-    const neededCalls = async () => reconcileCalls(desiredFaults, await calls.fetchFaults(name), owned);
-    const debugCalls = await neededCalls();
+    const appliedFaults = this.#appliedFaults.get(name);
+    if (appliedFaults === undefined) return;
+    const findNeededCalls = async () => reconcileCalls(desiredFaults, await calls.fetchFaults(name), appliedFaults);
+    const debugCalls = await findNeededCalls();
     if (debugCalls.length === 0) return;
     requireCurrent();
     try {
       for (const { method, head } of debugCalls) await calls.call(name, method, head);
       log.info({ name, calls: debugCalls }, 'faults set');
-      const remainingCalls = await neededCalls();
+      const remainingCalls = await findNeededCalls();
       if (remainingCalls.length > 0)
         throw new WireError('internal', `the component did not apply ${JSON.stringify(remainingCalls[0])}`);
     } catch (error) {
@@ -255,15 +255,15 @@ export class Reconciler {
 
   /** Removes the records of faults that are confirmed to be gone. */
   async #forgetHealed(name: string, desired: DesiredFaults): Promise<void> {
-    const owned = this.#owned.get(name);
-    if (owned === undefined) return;
-    const links = owned.links.filter((to) => desired.links.has(to));
+    const appliedFaults = this.#appliedFaults.get(name);
+    if (appliedFaults === undefined) return;
+    const links = appliedFaults.links.filter((to) => desired.linkFaults.has(to));
     const world = hasWorldFault(desired);
     const { traffic } = desired;
-    const hasSameKinds = world === owned.world && traffic === (owned.traffic ?? false);
-    if (links.length === owned.links.length && hasSameKinds && owned.process === null) return;
-    if (links.length === 0 && !world && !traffic) this.#owned.delete(name);
-    else this.#owned.set(name, { links, world, traffic, process: null });
+    const hasSameKinds = world === appliedFaults.world && traffic === (appliedFaults.traffic ?? false);
+    if (links.length === appliedFaults.links.length && hasSameKinds && appliedFaults.process === null) return;
+    if (links.length === 0 && !world && !traffic) this.#appliedFaults.delete(name);
+    else this.#appliedFaults.set(name, { links, world, traffic, process: null });
     await this.#dependencies.store.trySave();
   }
 }

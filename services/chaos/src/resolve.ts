@@ -8,7 +8,7 @@ import {
   isTrafficFault,
   kindOf,
   type LookupResults,
-  type Lookups,
+  type RequiredLookups,
   parseFault,
   podKey,
 } from '@kubelab/chaos';
@@ -18,7 +18,7 @@ import { type ClusterView, resolveEffects, warningsOf } from './effects.js';
 
 export interface ResolveDependencies {
   readonly calls: ComponentCalls;
-  readonly lookUp: (lookups: Lookups) => Promise<LookupResults>;
+  readonly lookUp: (lookups: RequiredLookups) => Promise<LookupResults>;
 }
 
 interface Resolved {
@@ -42,10 +42,10 @@ export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault
   const roles = await rolesFor(calls, fault);
   const cluster: ClusterView = { instanceNames: calls.componentNames, site, ...roles };
   const effects = withWireErrors(() => resolveEffects(fault, cluster));
-  const matched = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
-  const pods = [...new Map(matched.map((pod) => [pod.uid, pod])).values()];
+  const matchedPods = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
+  const pods = [...new Map(matchedPods.map((pod) => [pod.uid, pod])).values()];
   const nodes = instancesOf(effects.filter(hitsWholeNode));
-  const components = instancesOf(effects.filter((effect) => !isHelper(fault, effect)));
+  const components = instancesOf(effects.filter((effect) => !isSupportingEffect(fault, effect)));
   return {
     effects,
     selected: {
@@ -65,7 +65,7 @@ export function instancesOf(effects: readonly Effect[]): string[] {
  * Whether the effect only stops another component from bypassing a network partition. Such a component is not
  * a target, and the fault does not wait for it if it is down.
  */
-export function isHelper(fault: Fault, { kind, at }: Effect): boolean {
+export function isSupportingEffect(fault: Fault, { kind, at }: Effect): boolean {
   const isOnNode = ['kubelet', 'kube-proxy'].includes(kindOf(at) ?? '');
   return kind === 'proxyCut' || ((fault.kind === 'isolate' || fault.kind === 'powerOff') && !isOnNode);
 }
@@ -82,10 +82,10 @@ async function rolesFor(
   const requested = JSON.stringify(fault);
   const activeInstances = new Map<string, string>();
   const leader = requested.includes('"leader"')
-    ? await instanceWithRole(calls, 'etcd-raft', 'leader')
+    ? await findInstanceWithRole(calls, 'etcd-raft', 'leader')
     : undefined;
   for (const kind of electedKinds.filter((name) => requested.includes(`"active ${name}"`))) {
-    const name = await instanceWithRole(calls, kind, 'active');
+    const name = await findInstanceWithRole(calls, kind, 'active');
     if (name !== undefined) activeInstances.set(kind, name);
   }
   return { leader, activeInstances };
@@ -95,7 +95,7 @@ async function rolesFor(
  * Returns the first instance that reports this role. The result can be stale, because a former leader may
  * still report itself as the leader.
  */
-async function instanceWithRole(
+async function findInstanceWithRole(
   calls: ComponentCalls,
   kind: string,
   role: string,

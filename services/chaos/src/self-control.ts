@@ -25,15 +25,15 @@ export async function callHeldComponent(
   head: object,
   deadlineMs = holdPortDeadlineMs,
 ): Promise<unknown> {
-  const onRefusal = new AbortController();
+  const refusalController = new AbortController();
   const client = dialWire(context, {
     addresses: [{ host: address.host, port: address.port + holdPortOffset }],
     tls,
     to: name,
-    onRefused: () => onRefusal.abort(),
+    onRefused: () => refusalController.abort(),
   });
   try {
-    const options = { deadlineMs, signal: onRefusal.signal };
+    const options = { deadlineMs, signal: refusalController.signal };
     return (await client.request(method, { head, payload: noBytes }, options)).head;
   } catch (error) {
     if (error instanceof WireError && ['canceled', 'unavailable', 'deadlineExceeded'].includes(error.code))
@@ -95,16 +95,16 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
       await timers.sleep(resumePollMs);
   };
   /**
-   * Stops or pauses a component. If the component is already stopped, the action `ifStopped` is sent to its
+   * Stops or pauses a component. If the component is already stopped, the action `actionIfStopped` is sent to its
    * hold port instead. A paused component is resumed first, so that it can handle the request.
    */
   const stopOrPause = async (
     { name, wholeNode }: ProcessRequest,
     action: 'stop' | 'pause',
-    ifStopped: string = action,
+    actionIfStopped: string = action,
   ): Promise<void> => {
     const { held, hasStopped } = propertiesOf(await queryHeld(name, 'debug.status', {}));
-    if (held === 'down' || hasStopped === true) return requestHeld(name, ifStopped, wholeNode);
+    if (held === 'down' || hasStopped === true) return requestHeld(name, actionIfStopped, wholeNode);
     if (held === 'expired') throw createHeldError(name, held);
     if (held === 'asleep') await resume(name);
     await requestAction(name, action, wholeNode);
@@ -123,12 +123,12 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     setPods: (name, pods) =>
       stopOrPause({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
     ensureRunning: async ({ name }) => {
-      const now = await getState(name);
-      if (now === 'down') await queryHeld(name, 'debug.process', { action: 'start' });
-      if (now === 'asleep') await resume(name);
+      const currentState = await getState(name);
+      if (currentState === 'down') await queryHeld(name, 'debug.process', { action: 'start' });
+      if (currentState === 'asleep') await resume(name);
     },
     expire: (name) => requestIfRunning(name, 'expire'),
-    isExpired: async (name) => (await readHeldState(name)) === 'expired',
+    hasExpiredCertificate: async (name) => (await readHeldState(name)) === 'expired',
     renew: async (name) => void (await queryHeld(name, 'debug.process', { action: 'renew' })),
     close: async () => undefined,
   };

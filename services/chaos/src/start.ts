@@ -5,7 +5,7 @@ import {
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
-import { mapLiveValue, type MayChange, serveWire } from '@kubelab/wire';
+import { mapLiveValue, type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { createChaosService } from './chaos-service.js';
 import { type Addresses, ComponentCalls } from './component-calls.js';
@@ -25,7 +25,7 @@ import { probeHttp } from './verdict/http.adapter.js';
 export interface ChaosConfig extends ComponentConfig {
   /** The addresses of the debug services of all other components. */
   readonly components: Addresses;
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   /**
    * The supervisor, which starts and stops processes. If undefined, components are asked to stop or pause
    * themselves.
@@ -80,7 +80,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   });
   engine.follow(createFaultStepRecorder(telemetry.tracer));
   const { labsDirectory, apiservers } = config;
-  const live = startLive({
+  const liveServices = startLive({
     context,
     tls,
     client,
@@ -98,7 +98,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const server = await serveWire(context, {
     address: config.listen,
     tls,
-    services: [config.debug, createChaosService(engine), ...live.services],
+    services: [config.debug, createChaosService(engine), ...liveServices.services],
   });
   faultController.start();
   return {
@@ -108,7 +108,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     stop: async () => {
       faultController.stop();
       engine.stop();
-      await Promise.all([live.stop(), server.close()]);
+      await Promise.all([liveServices.stop(), server.close()]);
       await Promise.all([transport.close(), processes.close(), calls.close()]);
     },
   };

@@ -28,22 +28,22 @@ export async function healUntrackedFaults(
       const state = await processes.getState(name);
       if (dependencies.hasFault(name)) return [];
       if (state !== 'running') await processes.ensureRunning({ name, wholeNode: false });
-      const isExpired = await processes.isExpired(name);
+      const isExpired = await processes.hasExpiredCertificate(name);
       if (isExpired && !dependencies.hasFault(name)) {
         healedComponents.add(name);
         await processes.renew(name);
       }
       const { links, disk, skewMs, dns } = await calls.fetchFaults(name);
       if (dependencies.hasFault(name)) return [];
-      const isCut = Object.keys(links).length > 0;
-      if (isCut) await calls.call(name, 'debug.links.clear', {});
+      const hasLinkFaults = Object.keys(links).length > 0;
+      if (hasLinkFaults) await calls.call(name, 'debug.links.clear', {});
       if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
       if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
       if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
       if (kindOf(name) === 'kubelet') await dependencies.resetKubeletFaults(name).catch(ignoreUnimplemented);
       // A component that is merely starting had no fault, so it is not reported as healed.
-      const isHeld = state === 'down' || state === 'asleep';
-      if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) healedComponents.add(name);
+      const wasStoppedOrPaused = state === 'down' || state === 'asleep';
+      if (wasStoppedOrPaused || hasLinkFaults || disk !== undefined || skewMs !== 0 || dns !== undefined) healedComponents.add(name);
       return [];
     } catch (error) {
       if (!(error instanceof WireError)) throw error;

@@ -50,8 +50,8 @@ export async function startTemporaryEngine(
     killPods: rejectPods,
   });
   const repairs = (): string[] =>
-    Object.entries(state.owned).map(([name, owned]) => {
-      const isOnlyPaused = owned.process !== null && owned.links.length === 0;
+    Object.entries(state.owned).map(([name, appliedFaults]) => {
+      const isOnlyPaused = appliedFaults.process !== null && appliedFaults.links.length === 0;
       return `kubelab ${isOnlyPaused ? 'resume' : 'restart'} ${name}`;
     });
   return {

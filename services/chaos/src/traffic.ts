@@ -21,7 +21,7 @@ import type { FaultEntry } from './state-file.js';
  */
 const setDeadlineMs = 20_000;
 
-type ListedFault = DesiredFault<Fault | NodeDisturbance>;
+type ComponentFault = DesiredFault<Fault | NodeDisturbance>;
 
 /** The component kinds that apply faults, with their RPC methods. */
 const carriers = [...Object.values(trafficCarriers), { component: 'kubelet', methods: nodeFaultMethods }];
@@ -32,11 +32,11 @@ const carriers = [...Object.values(trafficCarriers), { component: 'kubelet', met
 const placeholderPods = { namespace: 'default' };
 
 /** Returns the faults of these entries that the component should have. Pure. */
-export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): ListedFault[] {
+export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): ComponentFault[] {
   return entries.flatMap(({ record: { id, fault }, effects }) =>
     effects
       .filter(({ at }) => at === name)
-      .flatMap((effect, index): ListedFault[] => {
+      .flatMap((effect, index): ComponentFault[] => {
         if (effect.kind === 'traffic') return [{ id, fault, ...(effect.ends && { ends: effect.ends }) }];
         if (effect.kind === 'node') return [{ id, fault: effect.fault }];
         if (effect.kind !== 'proxyCut') return [];
@@ -60,7 +60,7 @@ export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): 
 export async function syncTrafficFaults(
   calls: ComponentCalls,
   name: string,
-  getFaults: () => readonly ListedFault[],
+  getFaults: () => readonly ComponentFault[],
   onActivities: (activities: readonly FaultActivity[]) => Promise<void>,
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));

@@ -24,7 +24,7 @@ const wholeNode = (level: number): Facts => ({
   'node-1 pods': level,
   'kube-proxy-1 process': level,
 });
-const link = { kind: 'link', from: 'apiserver-0', to: 'node-1' };
+const linkFault = { kind: 'link', from: 'apiserver-0', to: 'node-1' };
 const partitionFacts = { 'apiserver-0 blocks node-1': 1, 'node-1 blocks apiserver-0': 1 };
 const podSelectors = { from: 'db-0', to: 'app=web' };
 
@@ -43,8 +43,8 @@ export const samples: readonly Sample[] = [
   { fault: { kind: 'pause', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1 } },
   { fault: { kind: 'isolate', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1, 'kube-proxy-1 has ID': 1 } },
   { fault: { kind: 'partition', groups: [['node-1'], ['apiserver']] }, facts: partitionFacts },
-  { fault: { ...link, delayMs: 30 }, facts: { 'apiserver-0 delays node-1': 30 } },
-  { fault: { ...link, bandwidth: '1KB/s' }, facts: { 'apiserver-0 msPerByte node-1': 1 } },
+  { fault: { ...linkFault, delayMs: 30 }, facts: { 'apiserver-0 delays node-1': 30 } },
+  { fault: { ...linkFault, bandwidth: '1KB/s' }, facts: { 'apiserver-0 msPerByte node-1': 1 } },
   { fault: { kind: 'disk', target: 'node-1', full: true }, facts: { 'node-1 full': 1 } },
   { fault: { kind: 'disk', target: 'node-1', fsyncDelayMs: 20 }, facts: { 'node-1 fsync': 20 } },
   { fault: { kind: 'clock', target: 'node-1', skewMs: 500 }, facts: { 'node-1 skew': 500 } },
@@ -61,36 +61,36 @@ export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
       allFacts[key] = /delays|skew/.test(key) ? (allFacts[key] ?? 0) + value : Math.max(allFacts[key] ?? 0, value);
     }
   }
-  return observable(allFacts);
+  return visibleFacts(allFacts);
 }
 
-export function observedFacts({ processStates, podStates, expiredCertificates, components }: SimulatedCluster): Facts {
-  const levels = { running: 0, asleep: paused, frozen: paused, down: downLevel, killed: downLevel, unknown: downLevel };
+export function observeFacts({ processStates, podStates, expiredCertificates, components }: SimulatedCluster): Facts {
+  const levelsByState = { running: 0, asleep: paused, frozen: paused, down: downLevel, killed: downLevel, unknown: downLevel };
   const allFacts: Record<string, number> = {};
   for (const name of componentNames) {
-    const note = (key: string, value: number | boolean = 0): void => {
+    const setFact = (key: string, value: number | boolean = 0): void => {
       allFacts[`${name} ${key}`] = Number(value);
     };
     const { faults, links, hits } = components.get(name) ?? {};
-    note('process', levels[processStates.get(name) ?? 'unknown']);
-    note('pods', levels[podStates.get(name) ?? 'running']);
-    note('expired', expiredCertificates.has(name));
-    note('full', faults?.disk?.full);
-    note('fsync', faults?.disk?.fsyncDelayMs);
-    note('skew', faults?.skewMs);
-    note(
+    setFact('process', levelsByState[processStates.get(name) ?? 'unknown']);
+    setFact('pods', levelsByState[podStates.get(name) ?? 'running']);
+    setFact('expired', expiredCertificates.has(name));
+    setFact('full', faults?.disk?.full);
+    setFact('fsync', faults?.disk?.fsyncDelayMs);
+    setFact('skew', faults?.skewMs);
+    setFact(
       'delays queries',
       faults?.dns?.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
     );
-    for (const id of hits?.keys() ?? []) note(`has ${id.split('_')[0]}`, true);
+    for (const id of hits?.keys() ?? []) setFact(`has ${id.split('_')[0]}`, true);
     for (const to of componentNames) {
       const { blocked, delayMs, bandwidthBytesPerSecond: rate } = links?.faultFor(to, 'GET') ?? {};
-      note(`blocks ${to}`, blocked);
-      note(`delays ${to}`, delayMs);
-      note(`msPerByte ${to}`, rate && 1_000 / rate);
+      setFact(`blocks ${to}`, blocked);
+      setFact(`delays ${to}`, delayMs);
+      setFact(`msPerByte ${to}`, rate && 1_000 / rate);
     }
   }
-  return observable(allFacts);
+  return visibleFacts(allFacts);
 }
 
 /** Whether a component is stopped, paused or has an expired certificate. */
@@ -101,12 +101,12 @@ export const isHeld = (facts: Facts, name: string): boolean =>
  * Whether a fact is about the state of a process, its pods or its certificate. Unlike in-process faults, such
  * a fact is not reset by a restart.
  */
-export const isExternal = (key: string): boolean => /process|pods|expired/.test(key);
+export const isLifecycleFact = (key: string): boolean => /process|pods|expired/.test(key);
 
 /**
  * Drops the facts that are zero, and the in-process facts of components that are stopped, paused or expired.
  */
-function observable(facts: Facts): Facts {
-  const isVisible = (key: string): boolean => isExternal(key) || !isHeld(facts, key.split(' ')[0] ?? '');
+function visibleFacts(facts: Facts): Facts {
+  const isVisible = (key: string): boolean => isLifecycleFact(key) || !isHeld(facts, key.split(' ')[0] ?? '');
   return Object.fromEntries(Object.entries(facts).filter(([key, value]) => value !== 0 && isVisible(key)));
 }

@@ -9,10 +9,10 @@ import t from 'tap';
 import { SimulatedCluster } from './cluster.js';
 import {
   expectedFacts,
-  isExternal,
+  isLifecycleFact,
   isHeld,
   componentNames,
-  observedFacts,
+  observeFacts,
   type Sample,
   samples,
 } from './composition-model.js';
@@ -61,10 +61,10 @@ class ModelRun {
     this.acceptedFaults.delete(id);
     const { notHealed } = await this.#assertFaultsPersist(this.cluster.engine.heal(id));
     // Healing a power-off or a pod fault may have to wait for another active fault, which the reason names.
-    const mayWait = (why: string): boolean =>
+    const isExpectedDelay = (why: string): boolean =>
       usesKernel && this.acceptedFaults.has(/until (f\d+)/.exec(why)?.[1] ?? '');
     assert.deepEqual(
-      notHealed.filter(({ why }) => !mayWait(why)),
+      notHealed.filter(({ why }) => !isExpectedDelay(why)),
       [],
     );
   }
@@ -84,9 +84,9 @@ class ModelRun {
     const expected = this.#werePodsKilled ? { ...facts, 'node-1 pods': 2 } : facts;
     for (let waitedMs = 0; waitedMs < settleMsMax; waitedMs += 600) {
       await cluster.wait(600);
-      if (isDeepStrictEqual(observedFacts(cluster), expected)) break;
+      if (isDeepStrictEqual(observeFacts(cluster), expected)) break;
     }
-    assert.deepEqual(observedFacts(cluster), expected);
+    assert.deepEqual(observeFacts(cluster), expected);
     for (const [id, sample] of this.acceptedFaults) {
       if (Object.keys(sample.facts).length > 0)
         assert.equal(cluster.engine.find(id)?.state, 'active', `${id} is listed`);
@@ -95,14 +95,14 @@ class ModelRun {
 
   /** Fails if a stopped or paused process, or its pods, run during `work`, or right after it. */
   async #assertFaultsPersist<T>(work: Promise<T>): Promise<T> {
-    const lifecycleFacts = Object.keys(expectedFacts(this.acceptedFaults)).filter(isExternal);
-    let isOver = false;
+    const lifecycleFacts = Object.keys(expectedFacts(this.acceptedFaults)).filter(isLifecycleFact);
+    let isDone = false;
     void Promise.allSettled([work]).then(async () => {
       await this.cluster.wait(2 * startupMs);
-      isOver = true;
+      isDone = true;
     });
-    for (let previouslyMissing: string[] = []; !isOver; await this.cluster.wait(startupMs)) {
-      const facts = observedFacts(this.cluster);
+    for (let previouslyMissing: string[] = []; !isDone; await this.cluster.wait(startupMs)) {
+      const facts = observeFacts(this.cluster);
       const missingFacts = lifecycleFacts.filter((key) => !(key in facts));
       assert.deepEqual({ weakened: missingFacts.filter((key) => previouslyMissing.includes(key)) }, { weakened: [] });
       previouslyMissing = missingFacts;
@@ -177,7 +177,7 @@ t.test('after any sequence of steps, the effect equals that of the accepted faul
 });
 
 t.test('every pair of process faults combines, and healing one leaves the other in effect', async (t) => {
-  const processSamples = samples.filter(({ facts }) => Object.keys(facts).every(isExternal));
+  const processSamples = samples.filter(({ facts }) => Object.keys(facts).every(isLifecycleFact));
   for (const first of processSamples) {
     const violation = await violationOf(1, async (run) => {
       for (const second of processSamples) {
@@ -265,10 +265,10 @@ const testCases: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<
       ],
     ] as const) {
       const { id } = await engine.inject(first, fromCommand);
-      const later = await engine.inject(second, fromCommand);
-      assert.match(String(later.warnings), warningPattern);
+      const secondRecord = await engine.inject(second, fromCommand);
+      assert.match(String(secondRecord.warnings), warningPattern);
       await cluster.waitUntil(() => warningPattern.test(String(engine.find(id)?.warnings)));
-      await engine.heal(later.id);
+      await engine.heal(secondRecord.id);
       assert.doesNotMatch(String(engine.find(id)?.warnings), warningPattern);
       await engine.heal(id);
     }

@@ -28,7 +28,7 @@ const cluster = {
 };
 const planEffects = (fault: object) => resolveEffects(parseFault(fault), cluster);
 /** Returns the links that a fault affects, each as `FROM>TO`. */
-const linksOf = (fault: object) =>
+const affectedLinksOf = (fault: object) =>
   planEffects(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
 
 t.test('targets are resolved to instances at the moment of the injection', async (t) => {
@@ -59,17 +59,17 @@ t.test(
   'a partition blocks both directions; a one-way partition blocks only traffic from the first group',
   async (t) => {
     const groups = [['leader'], ['etcd-raft']];
-    t.strictSame(linksOf({ kind: 'partition', groups }).sort(), [
+    t.strictSame(affectedLinksOf({ kind: 'partition', groups }).sort(), [
       'etcd-raft-0>etcd-raft-2',
       'etcd-raft-1>etcd-raft-2',
       'etcd-raft-2>etcd-raft-0',
       'etcd-raft-2>etcd-raft-1',
     ]);
-    t.strictSame(linksOf({ kind: 'partition', groups, oneWay: true }), [
+    t.strictSame(affectedLinksOf({ kind: 'partition', groups, oneWay: true }), [
       'etcd-raft-2>etcd-raft-0',
       'etcd-raft-2>etcd-raft-1',
     ]);
-    const three = linksOf({
+    const three = affectedLinksOf({
       kind: 'partition',
       groups: [['etcd-raft-0'], ['etcd-raft-1'], ['etcd-raft-2', 'apiserver-0']],
     });
@@ -82,7 +82,7 @@ t.test(
 );
 
 t.test('a link fault with * affects all linked components except those that heal faults', async (t) => {
-  const apiserverLinks = linksOf({ kind: 'link', from: 'apiserver-0', to: '*', blocked: true });
+  const apiserverLinks = affectedLinksOf({ kind: 'link', from: 'apiserver-0', to: '*', blocked: true });
   t.strictSame(apiserverLinks.map((link) => link.split('>')[1]).sort(), [
     'dns-0',
     'dns-1',
@@ -96,7 +96,7 @@ t.test('a link fault with * affects all linked components except those that heal
     'scheduler-0',
     'scheduler-1',
   ]);
-  const allLinks = linksOf({ kind: 'link', from: '*', to: '*', delay: '1s' });
+  const allLinks = affectedLinksOf({ kind: 'link', from: '*', to: '*', delay: '1s' });
   t.notOk(allLinks.some((link) => /chaos|dashboard|endpoint/.test(link)));
   const [effect] = planEffects({
     kind: 'link',
@@ -139,21 +139,21 @@ t.test('several faults of a component are combined, and do not affect another co
   ];
   const desiredFaults = desiredFaultsOf('etcd-raft-0', effects);
   t.match(desiredFaults, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
-  t.strictSame([...desiredFaults.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
+  t.strictSame([...desiredFaults.linkFaults], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
   t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
 });
 
 t.test('the planned calls change exactly the faults that differ', async (t) => {
   const fault = { blocked: true, delayMs: 1 };
-  const owned = { links: ['a', 'b'], world: true, process: null };
-  const desiredFaults = { ...desiredFaultsOf('x', []), links: new Map([['a', [fault]]]) };
+  const appliedByEngine = { links: ['a', 'b'], world: true, process: null };
+  const desiredFaults = { ...desiredFaultsOf('x', []), linkFaults: new Map([['a', [fault]]]) };
   const untrackedLinks = { c: [{ blocked: true }] };
   t.strictSame(
-    reconcileCalls(desiredFaults, { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 }, owned),
+    reconcileCalls(desiredFaults, { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 }, appliedByEngine),
     [],
   );
   t.strictSame(
-    reconcileCalls(desiredFaults, { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } }, owned),
+    reconcileCalls(desiredFaults, { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } }, appliedByEngine),
     [
       { method: 'debug.links.set', head: { to: 'a', faults: [fault] } },
       { method: 'debug.links.clear', head: { to: 'b' } },

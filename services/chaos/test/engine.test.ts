@@ -2,11 +2,11 @@ import type { FaultRecord } from '@kubelab/chaos';
 import t from 'tap';
 import { SimulatedCluster } from './cluster.js';
 
-const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-const componentNames = [...members, 'apiserver-0', 'node-1', 'kube-proxy-1'];
+const etcdMembers = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const componentNames = [...etcdMembers, 'apiserver-0', 'node-1', 'kube-proxy-1'];
 const fromCommand = { origin: 'command' } as const;
 
-async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, seed = 1): Promise<void> {
+async function withCluster(body: (cluster: SimulatedCluster) => Promise<void>, seed = 1): Promise<void> {
   const cluster = new SimulatedCluster(seed, componentNames);
   try {
     await cluster.run(async () => {
@@ -31,7 +31,7 @@ function isHealthy(cluster: SimulatedCluster): boolean {
 const stateOf = (cluster: SimulatedCluster, { id }: FaultRecord) => cluster.engine.find(id)?.state;
 
 t.test('each kind of fault is in effect after inject() and is removed after heal()', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const component = (name: string) => cluster.component(name);
     component('etcd-raft-1').role = 'leader';
     const cases: readonly (readonly [object, () => boolean])[] = [
@@ -63,7 +63,7 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
       ],
       [
         { kind: 'clock', target: 'etcd-raft', skew: '-10s' },
-        () => members.every((name) => component(name).faults.skewMs === -10_000),
+        () => etcdMembers.every((name) => component(name).faults.skewMs === -10_000),
       ],
       [{ kind: 'pause', target: 'node-1' }, () => cluster.processStates.get('node-1') === 'asleep'],
       [
@@ -84,10 +84,10 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
 });
 
 t.test('a kill fault heals once its target restarts; a podKill fault heals immediately', async (t) => {
-  await inCluster(async (cluster) => {
-    const kill = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, fromCommand);
-    t.equal(stateOf(cluster, kill), 'active');
-    await cluster.waitUntil(() => stateOf(cluster, kill) === 'healed');
+  await withCluster(async (cluster) => {
+    const killRecord = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, fromCommand);
+    t.equal(stateOf(cluster, killRecord), 'active');
+    await cluster.waitUntil(() => stateOf(cluster, killRecord) === 'healed');
     t.ok(isHealthy(cluster));
     const podKillRecord = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, fromCommand);
     t.match(podKillRecord, { state: 'healed', targets: ['default/web-0'] });
@@ -100,23 +100,23 @@ t.test('a kill fault heals once its target restarts; a podKill fault heals immed
 });
 
 t.test('a fault expires after its duration without removing another fault on the same link', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const { links } = cluster.component('etcd-raft-0');
-    const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
-    const short = await cluster.engine.inject({ ...link, delay: '1s', duration: '5s' }, fromCommand);
-    const long = await cluster.engine.inject({ ...link, lossRate: 0.5 }, fromCommand);
+    const linkFault = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
+    const short = await cluster.engine.inject({ ...linkFault, delay: '1s', duration: '5s' }, fromCommand);
+    const untimedRecord = await cluster.engine.inject({ ...linkFault, lossRate: 0.5 }, fromCommand);
     t.match(links.faultFor('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
     await cluster.waitUntil(() => stateOf(cluster, short) === 'healed');
     const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(short.id) ?? short;
     t.ok(healedAtMs - injectedAtMs >= 5_000 && healedAtMs - injectedAtMs < 6_000);
     t.strictSame(links.list(), { 'etcd-raft-1': [{ blocked: false, lossRate: 0.5 }] });
-    await cluster.engine.heal(long.id);
+    await cluster.engine.heal(untimedRecord.id);
     t.ok(isHealthy(cluster));
   });
 });
 
 t.test('a restarted component gets its faults again', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const faults = [
       { kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1']] },
       { kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' },
@@ -139,10 +139,10 @@ t.test('a restarted component gets its faults again', async (t) => {
 });
 
 t.test('a disk fault is active even if the component crashes before confirming it', async (t) => {
-  await inCluster(async (cluster) => {
-    const isFull = () => cluster.component('etcd-raft-0').faults.disk?.full === true;
+  await withCluster(async (cluster) => {
+    const isDiskFull = () => cluster.component('etcd-raft-0').faults.disk?.full === true;
     const crashTask = (async () => {
-      while (!isFull()) await cluster.wait(0.1);
+      while (!isDiskFull()) await cluster.wait(0.1);
       cluster.crash('etcd-raft-0');
     })();
     const { state } = await cluster.engine.inject(
@@ -153,7 +153,7 @@ t.test('a disk fault is active even if the component crashes before confirming i
     t.equal(state, 'active');
     t.notOk(cluster.components.has('etcd-raft-0'));
     await cluster.startComponent('etcd-raft-0');
-    await cluster.waitUntil(isFull);
+    await cluster.waitUntil(isDiskFull);
     t.strictSame(await cluster.engine.heal(), { healed: ['f1'], notHealed: [] });
     t.ok(isHealthy(cluster));
   });
@@ -161,9 +161,9 @@ t.test('a disk fault is active even if the component crashes before confirming i
 
 t.test('a restarted engine continues active faults, and ends those that expired meanwhile', async (t) => {
   for (const seed of [1, 2, 3]) {
-    await inCluster(async (cluster) => {
-      const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', blocked: true };
-      await cluster.engine.inject(link, fromCommand);
+    await withCluster(async (cluster) => {
+      const linkFault = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', blocked: true };
+      await cluster.engine.inject(linkFault, fromCommand);
       await cluster.engine.inject({ kind: 'pause', target: 'node-1', duration: '10s' }, fromCommand);
       cluster.crashEngine();
       cluster.crash('etcd-raft-0');
@@ -183,7 +183,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
 
 t.test('after a crash at any point of an injection, the restarted engine can heal everything', async (t) => {
   for (let crashAfterMs = 0; crashAfterMs <= 60; crashAfterMs += 3) {
-    await inCluster(async (cluster) => {
+    await withCluster(async (cluster) => {
       const groups = [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']];
       cluster.engine.inject({ kind: 'partition', groups }, fromCommand).catch(() => undefined);
       await cluster.wait(crashAfterMs);
@@ -198,7 +198,7 @@ t.test('after a crash at any point of an injection, the restarted engine can hea
 });
 
 t.test('heal() also removes untracked faults, and heal(id) reports an unreachable target', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     cluster.component('etcd-raft-0').links.set('etcd-raft-1', { blocked: true });
     cluster.component('node-1').faults.skewMs = 5;
     cluster.simulation.pause('kube-proxy-1');
@@ -224,7 +224,7 @@ t.test('heal() also removes untracked faults, and heal(id) reports an unreachabl
 });
 
 t.test('the chaos engine continues when it can save its state again', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const clockFault = { kind: 'clock', target: 'node-1', skew: '1s' };
     await cluster.engine.inject(clockFault, fromCommand);
     cluster.engineFaults.disk = { full: true };
@@ -240,7 +240,7 @@ t.test('the chaos engine continues when it can save its state again', async (t) 
 });
 
 t.test('a fault that cannot be injected fails, and leaves nothing behind', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     await t.rejects(cluster.engine.inject({ kind: 'dance' }, fromCommand), { code: 'invalidArgument' });
     await t.rejects(cluster.engine.inject({ kind: 'kill', target: 'leader' }, fromCommand), {
       code: 'unavailable',
@@ -259,7 +259,7 @@ t.test('a fault that cannot be injected fails, and leaves nothing behind', async
 });
 
 t.test('an expired certificate is renewed when its fault ends, also by a restarted engine', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const fault = { kind: 'certificate', target: 'node-1' };
     const untimedFault = await cluster.engine.inject(fault, fromCommand);
     t.equal(untimedFault.state, 'active');
@@ -270,18 +270,18 @@ t.test('an expired certificate is renewed when its fault ends, also by a restart
     t.notOk(cluster.expiredCertificates.has('node-1'));
     t.ok(isHealthy(cluster));
 
-    const lasting = await cluster.engine.inject({ ...fault, duration: '2s' }, fromCommand);
+    const timedFault = await cluster.engine.inject({ ...fault, duration: '2s' }, fromCommand);
     cluster.crashEngine();
     await cluster.wait(3_000);
     t.ok(cluster.expiredCertificates.has('node-1'), 'the certificate is not renewed');
     await cluster.startEngine();
-    await cluster.waitUntil(() => stateOf(cluster, lasting) === 'healed');
+    await cluster.waitUntil(() => stateOf(cluster, timedFault) === 'healed');
     t.ok(isHealthy(cluster));
   });
 });
 
 t.test('a certificate fault ends when the certificate is renewed outside the engine', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, fromCommand);
     cluster.expiredCertificates.delete('node-1');
     await cluster.startComponent('node-1');
@@ -294,7 +294,7 @@ const apiConflictFault = { kind: 'api', effect: 'fail', code: 409, user: 'ann' }
 const podPartition = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
 
 t.test('a fault of the API survives restarts, reaches a new apiserver, and adds up its hits', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const record = await cluster.engine.inject({ ...apiConflictFault, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
     const setHitsAndReadTotal = async (name: string, hits: number) => {
@@ -319,7 +319,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
 });
 
 t.test('healing a pod partition records its final hit count, even while a kube-proxy is down', async (t) => {
-  await inCluster(async (cluster) => {
+  await withCluster(async (cluster) => {
     const { engine } = cluster;
     await cluster.startComponent('kube-proxy-2');
     cluster.setNames([...componentNames, 'kube-proxy-2']);
@@ -333,7 +333,7 @@ t.test('healing a pod partition records its final hit count, even while a kube-p
     t.strictSame(await engine.heal(id), { healed: [id], notHealed: [] });
     t.equal(engine.find(id)?.hits, 9);
     t.equal(cluster.component('kube-proxy-1').hits.size, 0);
-    cluster.setNames(members);
+    cluster.setNames(etcdMembers);
     await t.rejects(engine.inject(podPartition, fromCommand), { message: /needs a kube-proxy/ });
   });
 });

@@ -50,7 +50,7 @@ t.test('an exercise lists its requirements', async (t) => {
 });
 
 t.test('an error is reported with its line', async (t) => {
-  const mistakes: [Record<string, string>, RegExp][] = [
+  const invalidCases: [Record<string, string>, RegExp][] = [
     [{ symptom: "''" }, /the field symptom is missing/],
     [{ level: '4' }, /line 8: level must be one of 1, 2, 3/],
     [{ hint: 'a' }, /line 8: an exercise has no field 'hint'/],
@@ -68,7 +68,7 @@ t.test('an error is reported with its line', async (t) => {
     [{ steps: makeApplyStep('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
     [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a cleanUp step/],
   ];
-  for (const [overrides, message] of mistakes) t.throws(() => parseExercise(makeExerciseYaml(overrides)), message);
+  for (const [overrides, message] of invalidCases) t.throws(() => parseExercise(makeExerciseYaml(overrides)), message);
   t.throws(() => parseScenario(makeExerciseYaml({})), /this is an exercise/);
 });
 

@@ -15,10 +15,10 @@ function resolve(faultSpec: object, facts: Partial<NodeFacts> = {}) {
 }
 
 t.test('a power-off does not kill a kube-proxy that serves other nodes', async (t) => {
-  const killed = (sharesNetwork: boolean) =>
+  const killedComponents = (sharesNetwork: boolean) =>
     resolve(powerOff, { sharesNetwork }).effects.flatMap(({ kind, at }) => (kind === 'down' ? at : []));
-  t.strictSame(killed(false), ['node-1', 'kube-proxy-1']);
-  t.strictSame(killed(true), ['node-1']);
+  t.strictSame(killedComponents(false), ['node-1', 'kube-proxy-1']);
+  t.strictSame(killedComponents(true), ['node-1']);
 });
 
 t.test('a one-way partition drops what the first group sends, at both ends', async (t) => {
@@ -67,10 +67,10 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
     const cluster = new SimulatedCluster(crashAfterMs + 1, instanceNames);
     await cluster.run(async () => {
       await cluster.startAll();
-      const { hits: onNode } = cluster.component('node-1');
+      const { hits: nodeFaults } = cluster.component('node-1');
       const kills: string[] = [];
       // Records whether the node was already disconnected ("silent") when each process was killed.
-      cluster.beforeDown = (name) => kills.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
+      cluster.beforeDown = (name) => kills.push(`${name} ${nodeFaults.has('f1') ? 'silent' : 'connected'}`);
       void cluster.engine.inject(powerOff, fromCommand);
       await cluster.waitUntil(() => cluster.engine.list().length > 0, 1);
       await cluster.wait(crashAfterMs);

@@ -5,7 +5,7 @@ import type { FaultRecord } from '@kubelab/chaos';
 import t from 'tap';
 import { type PlanInput, planObject } from '../src/plan-object.js';
 
-const once = { startAfterMs: 0, everyMs: undefined, times: 1 };
+const singleInjection = { startAfterMs: 0, everyMs: undefined, times: 1 };
 /** The engine's record of injection `injectionIndex` (counted from 0) of the object with the UID `u`. */
 const makeRecord = (injectionIndex: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
   id: `f${injectionIndex + 1}`,
@@ -18,17 +18,17 @@ const makeRecord = (injectionIndex: number, state: FaultRecord['state'], injecte
   object: `u/${injectionIndex}`,
 });
 const plan = (situation: Partial<PlanInput>) =>
-  planObject({ uid: 'u', createdAtMs: 0, schedule: once, status: {}, records: [], nowMs: 0, ...situation });
+  planObject({ uid: 'u', createdAtMs: 0, schedule: singleInjection, status: {}, records: [], nowMs: 0, ...situation });
 
 t.test('scheduled faults are injected when they are due, once each time', async (t) => {
-  const later = { ...once, startAfterMs: 5_000 };
+  const delayedSchedule = { ...singleInjection, startAfterMs: 5_000 };
   const repeatingSchedule = { startAfterMs: 5_000, everyMs: 60_000, times: 3 };
   // Each row has a title, the input, the number of the injection that is due, and the delay until the next
   // injection.
   const cases: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
     ['at once', {}, 0, undefined],
-    ['not yet', { schedule: later, nowMs: 2_000 }, undefined, 3_000],
-    ['now', { schedule: later, nowMs: 5_000 }, 0, undefined],
+    ['not yet', { schedule: delayedSchedule, nowMs: 2_000 }, undefined, 3_000],
+    ['now', { schedule: delayedSchedule, nowMs: 5_000 }, 0, undefined],
     ['the fault is active', { records: [makeRecord(0, 'active')] }, undefined, undefined],
     ['the fault was healed', { records: [makeRecord(0, 'healed')], nowMs: 9_000 }, undefined, undefined],
     ['the injection failed', { records: [makeRecord(0, 'failed')] }, undefined, undefined],
@@ -71,7 +71,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       1_000,
     ],
   ];
-  for (const [name, situation, inject, recheckAfterMs] of cases) t.match(plan(situation), { inject, recheckAfterMs }, name);
+  for (const [name, situation, dueInjection, recheckAfterMs] of cases) t.match(plan(situation), { dueInjection, recheckAfterMs }, name);
 });
 
 t.test('the phase shows the result of the last injection', async (t) => {
@@ -79,7 +79,7 @@ t.test('the phase shows the result of the last injection', async (t) => {
   t.match(plan({ records: [makeRecord(0, 'healed')] }).status, { phase: 'Healed' });
   const failedRecord = { ...makeRecord(0, 'failed'), error: 'nobody is there' };
   t.match(plan({ records: [failedRecord] }).status, { phase: 'Failed', message: 'nobody is there' });
-  t.match(plan({ schedule: { ...once, startAfterMs: 90_000 } }).status, {
+  t.match(plan({ schedule: { ...singleInjection, startAfterMs: 90_000 } }).status, {
     phase: 'Pending',
     message: /1m30s/,
   });
@@ -94,5 +94,5 @@ t.test('an object whose fault the engine does not know no longer counts as injec
     records: [],
     nowMs: 1_000,
   });
-  t.strictSame([plan.inject, plan.status.phase], [undefined, 'Healed']);
+  t.strictSame([plan.dueInjection, plan.status.phase], [undefined, 'Healed']);
 });

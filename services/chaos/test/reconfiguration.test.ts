@@ -9,7 +9,7 @@ import type { Address, Simulation, TlsMaterial } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { ComponentCalls } from '../src/component-calls.js';
-import { leaderOf } from '../src/report/raft-log.js';
+import { findMajorityLeader } from '../src/report/raft-log.js';
 import { componentsMissingFor } from '../src/scenario/needs.js';
 import { parseScenario } from '../src/scenario/parse.js';
 import { LiveVerdict } from '../src/verdict/live-verdict.js';
@@ -65,7 +65,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
   await cluster.stop();
 });
 
-function startMember(simulation: Simulation, name: string, memberNames: readonly string[], joins: boolean) {
+function startMember(simulation: Simulation, name: string, memberNames: readonly string[], joinsExisting: boolean) {
   const world = simulation.world(name);
   const telemetry = silentTelemetry(world, 'etcd-raft', name);
   const links = createLinks();
@@ -80,7 +80,7 @@ function startMember(simulation: Simulation, name: string, memberNames: readonly
     listen: { host: name, port: 2_380 },
     dataDirectory: `/data/${simulation.nowMs}`,
     initialCluster: addressesOf(memberNames),
-    initialClusterState: joins ? 'existing' : 'new',
+    initialClusterState: joinsExisting ? 'existing' : 'new',
   });
 }
 
@@ -94,13 +94,13 @@ t.test('the linearizability check continues while all etcd members are replaced'
   const components = new LiveValue(addressesOf(memberNames));
   const calls = new ComponentCalls(context, tlsOf('kubernetes-admin', 'kubelab:operators'), components);
   const verdict = new LiveVerdict({ context, tls, components, apiservers: [] });
-  const ids = new Map<string, string>();
+  const memberIds = new Map<string, string>();
   const callLeader = async (method: string, head: object): Promise<void> => {
     for (; ; await cluster.wait(200)) {
       try {
         const { members = [] } = propertiesOf(await calls.call(verdict.raft.leader ?? '', method, head));
         for (const { id, peerUrls } of members as { id: string; peerUrls: [string] }[])
-          ids.set(new URL(peerUrls[0]).hostname, id);
+          memberIds.set(new URL(peerUrls[0]).hostname, id);
         return;
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
@@ -113,10 +113,10 @@ t.test('the linearizability check continues while all etcd members are replaced'
     await callLeader('store.memberAddLearner', { url: `https://${name}:2380` });
     await startMember(simulation, name, memberNames, true);
     await cluster.wait(1_000);
-    await callLeader('store.memberPromote', { id: ids.get(name) });
+    await callLeader('store.memberPromote', { id: memberIds.get(name) });
   };
   const remove = async (name: string) => {
-    await callLeader('store.memberRemove', { id: ids.get(name) });
+    await callLeader('store.memberRemove', { id: memberIds.get(name) });
     simulation.crash(name);
     memberNames = memberNames.filter((other) => other !== name);
     components.set(addressesOf(memberNames));
@@ -129,8 +129,8 @@ t.test('the linearizability check continues while all etcd members are replaced'
     for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await remove(name);
     await addMember('etcd-raft-0');
     const { clock } = world;
-    const [replacedAtMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
-    await cluster.waitUntil(() => verdict.status().store.checkedTo > replacedAtMs && verdict.wroteAfter(monotonicMs));
+    const [replacedAtMs, replacedAtMonotonicMs] = [clock.nowMs(), clock.monotonicMs()];
+    await cluster.waitUntil(() => verdict.status().store.checkedTo > replacedAtMs && verdict.wroteAfter(replacedAtMonotonicMs));
     t.equal(verdict.status().store.linearizable, true);
     t.ok(memberNames.includes(verdict.raft.leader ?? ''));
     t.match(verdict.status().services.skipped, /^this cluster has no controller-manager and no scheduler/);
@@ -141,8 +141,8 @@ t.test('the linearizability check continues while all etcd members are replaced'
 t.test("learners are ignored when computing the leader's majority", async (t) => {
   const voters = ['a', 'b', 'c'];
   const view = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
-  t.equal(leaderOf([view('a', 'leader'), view('b', 'follower')], 5), 'a');
-  t.equal(leaderOf([view('a', 'leader'), view('d', 'learner'), view('e', 'learner')], 5), undefined);
+  t.equal(findMajorityLeader([view('a', 'leader'), view('b', 'follower')], 5), 'a');
+  t.equal(findMajorityLeader([view('a', 'leader'), view('d', 'learner'), view('e', 'learner')], 5), undefined);
 });
 
 t.test('the watch of a removed apiserver is checked for gaps up to its last event', async (t) => {

@@ -8,7 +8,7 @@ import { buildFailoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
 import { OperationLog, writeOutcomes } from '../src/report/operation-log.js';
-import { leaderOf, RaftLog } from '../src/report/raft-log.js';
+import { findMajorityLeader, RaftLog } from '../src/report/raft-log.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
 import { checkReport } from '../src/scenario/evaluate.js';
 
@@ -22,10 +22,10 @@ const healedFault: FaultRecord = {
   injectedAtMs: 10,
   healedAtMs: 50,
 };
-const member = (name: string, role: string, term: number, leader: string) => ({ name, role, term, leader });
+const makeMemberView = (name: string, role: string, term: number, leader: string) => ({ name, role, term, leader });
 
 const stepDefaults = { text: '', causes: [], inferred: false, isMain: true };
-const killOfLeader: Incident = {
+const leaderKillIncident: Incident = {
   id: 4,
   title: 'a ended',
   state: 'resolved',
@@ -45,26 +45,26 @@ const killOfLeader: Incident = {
 
 t.test('the leader is the member that a majority follows, not one that claims to lead', (t) => {
   const partitionedLeader = [
-    member('a', 'leader', 4, 'a'),
-    member('b', 'follower', 4, ''),
-    member('c', 'follower', 4, ''),
+    makeMemberView('a', 'leader', 4, 'a'),
+    makeMemberView('b', 'follower', 4, ''),
+    makeMemberView('c', 'follower', 4, ''),
   ];
-  t.equal(leaderOf(partitionedLeader, 3), undefined, 'no follower recognizes the leader');
-  const two = [member('a', 'leader', 4, 'a'), member('b', 'leader', 5, 'b'), member('c', 'follower', 5, 'b')];
-  t.equal(leaderOf(two, 3), 'b');
-  t.equal(leaderOf(two.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
+  t.equal(findMajorityLeader(partitionedLeader, 3), undefined, 'no follower recognizes the leader');
+  const two = [makeMemberView('a', 'leader', 4, 'a'), makeMemberView('b', 'leader', 5, 'b'), makeMemberView('c', 'follower', 5, 'b')];
+  t.equal(findMajorityLeader(two, 3), 'b');
+  t.equal(findMajorityLeader(two.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
   t.end();
 });
 
 t.test('a report contains the measurements between injection and recovery', (t) => {
-  const measured = {
+  const measurements = {
     operations: new OperationLog(),
     raft: new RaftLog(),
     watches: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),
   };
-  const { operations, raft, watches, readiness, failures } = measured;
+  const { operations, raft, watches, readiness, failures } = measurements;
   const recorder = new Recorder();
   const response = (calledAtMs: number, returnedAtMs: number, revision: number, changed: boolean) =>
     recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changed });
@@ -76,15 +76,15 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   response(2_000, 2_010, 4, true);
   const writeOperation = { type: 'write', key: 'k', value: 'v' } as const;
   const readOperation = { type: 'read', key: 'k', found: undefined } as const;
-  const lost = Number.POSITIVE_INFINITY;
-  recorder.registers.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: lost });
-  recorder.registers.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: lost });
+  const neverReturned = Number.POSITIVE_INFINITY;
+  recorder.registers.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
+  recorder.registers.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
   operations.take(recorder);
   operations.take(recorder);
   t.ok(operations.wroteAfter(1_050));
 
   const viewsWithLeader = (leader: string, term: number) =>
-    ['a', 'b', 'c'].map((name) => member(name, name === leader ? 'leader' : 'follower', term, leader));
+    ['a', 'b', 'c'].map((name) => makeMemberView(name, name === leader ? 'leader' : 'follower', term, leader));
   raft.add(950, viewsWithLeader('a', 1), 3);
   raft.add(1_050, viewsWithLeader('', 1), 3);
   raft.add(1_150, viewsWithLeader('', 2), 3);
@@ -106,8 +106,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
 
   const faultRecord = { id: 'f1', text: 'kill leader' };
   const desiredReplicas = new Map([['ReplicaSet default/web', 3]]);
-  const span = { fromMs: 1_000, toMs: 2_000, healedAtMs: 1_500, judgedToMs: 2_500, desiredReplicas };
-  const { text, ...metrics } = buildFailoverReport(faultRecord, measured, span);
+  const span = { fromMs: 1_000, toMs: 2_000, healedAtMs: 1_500, verifiedUntilMs: 2_500, desiredReplicas };
+  const { text, ...metrics } = buildFailoverReport(faultRecord, measurements, span);
   t.strictSame(metrics, {
     faultId: 'f1',
     leaderlessMs: 350,
@@ -122,30 +122,30 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     text.join('\n'),
     /kill leader: observed for 1.0 s\nwithout a leader for 350 ms; leaders: a, then b\n/,
   );
-  const recorded = buildFailoverReport(faultRecord, measured, span, killOfLeader);
+  const recorded = buildFailoverReport(faultRecord, measurements, span, leaderKillIncident);
   t.match(recorded, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
   t.match(recorded.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
   const paused = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
-  const withoutExit = { ...killOfLeader, steps: killOfLeader.steps.filter(({ number }) => number !== 2) };
-  t.match(buildFailoverReport(paused, measured, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
-  t.match(buildFailoverReport(faultRecord, measured, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
-  const off = buildFailoverReport(
+  const withoutExit = { ...leaderKillIncident, steps: leaderKillIncident.steps.filter(({ number }) => number !== 2) };
+  t.match(buildFailoverReport(paused, measurements, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
+  t.match(buildFailoverReport(faultRecord, measurements, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
+  const offReport = buildFailoverReport(
     faultRecord,
-    { ...measured, raft: new RaftLog() },
-    { ...span, judgedToMs: undefined },
+    { ...measurements, raft: new RaftLog() },
+    { ...span, verifiedUntilMs: undefined },
   );
-  const { text: lines, ...none } = off;
-  t.strictSame(new Set(Object.values(none)), new Set(['f1', null]), 'nothing was measured');
+  const { text: lines, ...offMetrics } = offReport;
+  t.strictSame(new Set(Object.values(offMetrics)), new Set(['f1', null]), 'nothing was measured');
   t.match(lines.at(-1), /the verdict was off/);
 
-  const unjudged = buildFailoverReport(faultRecord, measured, { ...span, judgedToMs: 1_400 });
+  const unjudged = buildFailoverReport(faultRecord, measurements, { ...span, verifiedUntilMs: 1_400 });
   t.match(unjudged, { lostWrites: null, ambiguousWrites: null, longestSilenceMs: 800 });
   t.match(unjudged.text.join('\n'), /could not be checked/);
   t.end();
 });
 
 t.test('a metric is 0 without a disruption; without a recovery it is null and fails any expectation', (t) => {
-  const none = {
+  const measurements = {
     operations: new OperationLog(),
     raft: new RaftLog(),
     watches: new GapLog(),
@@ -153,19 +153,19 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
     failures: new FailureLog(),
   };
   const desiredReplicas = new Map([['ReplicaSet default/web', 2]]);
-  const span = { fromMs: 10, toMs: 100, healedAtMs: 50, judgedToMs: 100, desiredReplicas };
-  const buildReport = () => buildFailoverReport(healedFault, none, span);
-  const meets = (metric: 'reschedule' | 'watchResumeGap') =>
+  const span = { fromMs: 10, toMs: 100, healedAtMs: 50, verifiedUntilMs: 100, desiredReplicas };
+  const buildReport = () => buildFailoverReport(healedFault, measurements, span);
+  const meetsLimit = (metric: 'reschedule' | 'watchResumeGap') =>
     checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healedFault, report: buildReport() })
       .holds;
   t.match(buildReport(), { rescheduleMs: 0, watchResumeGapMs: 0 });
-  t.ok(meets('reschedule'));
-  none.readiness.recordCounts(0, desiredReplicas);
-  none.readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
-  none.watches.beginGap('watch of all apiservers', 20);
+  t.ok(meetsLimit('reschedule'));
+  measurements.readiness.recordCounts(0, desiredReplicas);
+  measurements.readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
+  measurements.watches.beginGap('watch of all apiservers', 20);
   t.match(buildReport(), { rescheduleMs: null, watchResumeGapMs: null });
-  t.notOk(meets('reschedule'), 'the pods never came back');
-  t.notOk(meets('watchResumeGap'));
+  t.notOk(meetsLimit('reschedule'), 'the pods never came back');
+  t.notOk(meetsLimit('watchResumeGap'));
   t.end();
 });
 
@@ -173,16 +173,16 @@ t.test('a loss of ready pods that never recovers is reported', (t) => {
   const readiness = new ReadinessLog();
   readiness.recordCounts(0, new Map([['ReplicaSet default/web', 2]]));
   readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
-  const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, least: 1, wholeAtMs: Number.POSITIVE_INFINITY };
-  t.strictSame(readiness.losses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
+  const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, readyMin: 1, wholeAtMs: Number.POSITIVE_INFINITY };
+  t.strictSame(readiness.findLosses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
   t.strictSame(
-    readiness.losses(10, new Map([['ReplicaSet default/web', 1]])),
+    readiness.findLosses(10, new Map([['ReplicaSet default/web', 1]])),
     [],
     'the ReplicaSet was scaled down',
   );
-  t.strictSame(readiness.losses(10, new Map()), [], 'the ReplicaSet was deleted');
+  t.strictSame(readiness.findLosses(10, new Map()), [], 'the ReplicaSet was deleted');
   t.strictSame(
-    readiness.losses(10, new Map([['ReplicaSet default/web', 2]]), 15),
+    readiness.findLosses(10, new Map([['ReplicaSet default/web', 2]]), 15),
     [],
     'the loss is outside the period',
   );
@@ -214,7 +214,7 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
   const outcomes = writeOutcomes(recorder);
   t.strictSame(outcomes, { lost: [60], unseen: [80] });
   const log = new OperationLog();
-  log.judged(outcomes);
+  log.addOutcomes(outcomes);
   t.equal(log.lostWrites(0, 100), 1);
   t.equal(log.lostWrites(70, 100), undefined, 'the outcome of the last write is unknown');
   t.equal(log.lostWrites(90, 100), 0);

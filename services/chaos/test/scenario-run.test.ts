@@ -40,7 +40,7 @@ function makeVerdictReport(state: VerdictState): VerdictReport {
  * Runs a scenario that expects a certain verdict (the result of the consistency checks), and returns its last
  * event. The fake verdict's state is `stateWhileRunning` while it runs and `finalState` after it was stopped.
  */
-async function outcome(expectedVerdict: string, stateWhileRunning: VerdictState, finalState: VerdictState) {
+async function runToLastEvent(expectedVerdict: string, stateWhileRunning: VerdictState, finalState: VerdictState) {
   const { events } = await runScenario(
     `title: a test\nsteps:\n  - expect: verdict ${expectedVerdict}\n`,
     stateWhileRunning,
@@ -73,7 +73,7 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
       world,
       client,
       verdict,
-      notReady: async () => [],
+      unreadyComponents: async () => [],
       writeThrough: async () => undefined,
       httpGet: async () => undefined,
       silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
@@ -101,9 +101,9 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
 }
 
 t.test('a violation in the final verdict fails the run, unless a violation is expected', async (t) => {
-  t.match(await outcome('clean', 'clean', 'clean'), { done: true, passed: 1, failed: 0 });
-  t.match(await outcome('clean', 'clean', 'violated'), { done: true, passed: 1, failed: 1 });
-  t.match(await outcome('violated', 'violated', 'violated'), { done: true, passed: 1, failed: 0 });
+  t.match(await runToLastEvent('clean', 'clean', 'clean'), { done: true, passed: 1, failed: 0 });
+  t.match(await runToLastEvent('clean', 'clean', 'violated'), { done: true, passed: 1, failed: 1 });
+  t.match(await runToLastEvent('violated', 'violated', 'violated'), { done: true, passed: 1, failed: 0 });
 });
 
 t.test('in stepwise mode, a step with a lesson shows the lesson and waits for the user', async (t) => {

@@ -44,8 +44,8 @@ t.test(
     const { simulation, nodes, failures, verdict } = createVerdict();
     const advanceAndGetStatus = async (ms: number) => {
       await simulation.run({ untilMs: simulation.nowMs + ms });
-      const { requests, failed, isWell } = verdict.status();
-      return { asked: requests > 0, failed: failed > 0, isWell };
+      const { requests, failed, isHealthy } = verdict.status();
+      return { asked: requests > 0, failed: failed > 0, isWell: isHealthy };
     };
     await verdict.start();
     t.strictSame(

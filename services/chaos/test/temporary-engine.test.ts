@@ -5,7 +5,7 @@ import { startTemporaryEngine, type TemporaryEngine } from '../src/temporary-eng
 import { addressesOf, SimulatedCluster, supervisor, tls } from './cluster.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-const options = { origin: 'command' } as const;
+const injectOptions = { origin: 'command' } as const;
 const pause = { kind: 'pause', target: 'etcd-raft-0' };
 const partition = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
 
@@ -26,21 +26,21 @@ function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster)
 
 t.test('faults are injected and healed without chaos-0', (t) =>
   withoutChaos(async (engine, cluster) => {
-    const observe = () => [
+    const observeEffects = () => [
       cluster.processStates.get('etcd-raft-0'),
       Object.keys(cluster.component('etcd-raft-1').links.list()),
     ];
-    const records = [await engine.inject(pause, options), await engine.inject(partition, options)];
-    t.strictSame(observe(), ['asleep', ['etcd-raft-2']]);
+    const records = [await engine.inject(pause, injectOptions), await engine.inject(partition, injectOptions)];
+    t.strictSame(observeEffects(), ['asleep', ['etcd-raft-2']]);
     for (const { id } of records) await engine.heal(id);
-    t.strictSame(observe(), ['running', []]);
+    t.strictSame(observeEffects(), ['running', []]);
     t.strictSame(await engine.close(), []);
   }),
 );
 
 t.test('close() returns commands for the faults that could not be healed', (t) =>
   withoutChaos(async (engine, cluster) => {
-    const records = [await engine.inject(pause, options), await engine.inject(partition, options)];
+    const records = [await engine.inject(pause, injectOptions), await engine.inject(partition, injectOptions)];
     cluster.simulation.crash('supervisor');
     cluster.simulation.pause('etcd-raft-1');
     for (const { id } of records) await engine.heal(id);

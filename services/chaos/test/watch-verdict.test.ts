@@ -54,10 +54,10 @@ t.test(
     });
     verdict.start();
     await simulation.run({ untilMs: 10_000 });
-    const { who, fromMs, toMs } = gaps.longest(0, 10_000) ?? { who: 'nobody', fromMs: 0, toMs: 0 };
+    const { who, fromMs, toMs } = gaps.longestGap(0, 10_000) ?? { who: 'nobody', fromMs: 0, toMs: 0 };
     t.equal(who, 'watch of all apiservers');
     t.ok(toMs - fromMs >= 500 && toMs - fromMs < 1_000, `${toMs - fromMs} ms`);
-    t.notOk(gaps.isOpen());
+    t.notOk(gaps.hasOpenGap());
     const stopped = verdict.stop();
     await simulation.run({ untilMs: 11_000 });
     await stopped;
@@ -66,8 +66,8 @@ t.test(
 
 t.test('watches are opened for an added apiserver and closed for a removed apiserver', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const listOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
-  const apiservers = new LiveValue(listOf('a'));
+  const addressesOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
+  const apiservers = new LiveValue(addressesOf('a'));
   const connectedHosts = new Set<string>();
   const verdict = new WatchVerdict({
     world: simulation.world('chaos-0'),
@@ -82,7 +82,7 @@ t.test('watches are opened for an added apiserver and closed for a removed apise
   });
   verdict.start();
   await simulation.run({ untilMs: 1_000 });
-  apiservers.set(listOf('b', 'c'));
+  apiservers.set(addressesOf('b', 'c'));
   await simulation.run({ untilMs: 2_000 });
   t.strictSame([...connectedHosts], ['b', 'c']);
   t.match(verdict.status(), { watches: 5, gaps: 0, backwards: 0 });

@@ -53,7 +53,7 @@ export interface LoadBalancers {
 
 export interface Instances {
   /** Returns undefined if the provider does not know the machine of this node. */
-  metadata(node: Node): Promise<InstanceMetadata | undefined>;
+  getMetadata(node: Node): Promise<InstanceMetadata | undefined>;
   /**
    * Returns false only if the machine was permanently removed; its Node is then deleted. Returns true for
    * machines that are powered off or never belonged to this provider.

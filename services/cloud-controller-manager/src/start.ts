@@ -9,7 +9,7 @@ import {
   wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { currentValueOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import type { CloudController } from './controller.js';
 import { ingressController } from './controllers/ingress.js';
@@ -17,11 +17,11 @@ import { nodeController } from './controllers/node.js';
 import { serviceController } from './controllers/service.js';
 import { volumeController } from './controllers/volumes.js';
 import type { IngressNodePorts } from './ingress/service.js';
-import { type MachineOptions, machineProvider } from './machine/provider.js';
+import { type MachineOptions, createMachineProvider } from './machine/provider.js';
 import type { CloudProvider } from './provider.js';
 
 export interface CloudControllerManagerConfig extends ComponentConfig, MachineOptions {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   /** An address of this machine that every kube-proxy can reach. Ingresses are served there. */
   readonly ingressHost: string;
   /** Default: Ingresses have no NodePorts. */
@@ -29,7 +29,7 @@ export interface CloudControllerManagerConfig extends ComponentConfig, MachineOp
   /** Ingresses avoid the pods of `nodes` whose kubelet does not respond. Default: false. */
   readonly checksNodes?: boolean;
   /** Whether another instance can take over. Default: false. */
-  readonly hasStandby?: MayChange<boolean>;
+  readonly hasStandby?: MaybeLive<boolean>;
 }
 
 /** Returns the controllers for the features that a cloud provider supports. */
@@ -56,11 +56,11 @@ export async function startCloudControllerManager(
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let servesIngresses = false;
   // Ingress traffic flows through the leader, so a short Lease lets a standby take over quickly.
-  const isUrgent = () => servesIngresses && currentValueOf(config.hasStandby ?? false);
+  const needsFastFailover = () => servesIngresses && currentValueOf(config.hasStandby ?? false);
   const shortenLeaseIfNeeded = () => {
-    if (isUrgent()) elector.renewNow();
+    if (needsFastFailover()) elector.renewNow();
   };
-  const ingresses = ingressController({
+  const builtInIngressController = ingressController({
     host: config.ingressHost,
     certificate: tls.certPem === '' ? undefined : { cert: tls.certPem, key: tls.keyPem },
     telemetry,
@@ -82,17 +82,17 @@ export async function startCloudControllerManager(
     client,
     name: 'cloud-controller-manager',
     identity: name,
-    isUrgent,
+    isUrgent: needsFastFailover,
     // Use the node's address: in a container this process shares a node's network, so its name does not
     // resolve.
     watchable: watchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
     lead: (signal) => {
       // A new provider for each term: another leader may have changed the load balancers meanwhile.
-      const cloud = machineProvider(config);
+      const cloud = createMachineProvider(config);
       const controllerContext = { world, log, tracer, client, events, queueMetrics, cloud };
-      return runControllers([...selectControllers(cloud), ingresses], controllerContext, signal);
+      return runControllers([...selectControllers(cloud), builtInIngressController], controllerContext, signal);
     },
-    observed: () => {
+    onLeaseObserved: () => {
       hasObservedLease = true;
     },
   });

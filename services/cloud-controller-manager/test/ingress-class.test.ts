@@ -3,7 +3,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import { ingressController } from '../src/controllers/ingress.js';
 import { ingressClassKind, ingressKind } from '../src/ingress/kinds.js';
-import { machineProvider } from '../src/machine/provider.js';
+import { createMachineProvider } from '../src/machine/provider.js';
 import type { CloudProvider } from '../src/provider.js';
 import { CloudCluster } from './harness.js';
 
@@ -11,16 +11,16 @@ const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
 
 function startIngressController(cluster: CloudCluster, cloud: CloudProvider = { name: 'test' }): void {
   const telemetry = silentTelemetry(cluster.world, 'cloud-controller-manager', 'cloud-controller-manager-0');
-  const ingresses = ingressController({ host: '127.0.0.1', certificate: undefined, telemetry });
-  cluster.startControllers(cloud, [ingresses]);
+  const controller = ingressController({ host: '127.0.0.1', certificate: undefined, telemetry });
+  cluster.startControllers(cloud, [controller]);
 }
 
-async function isDefault(cluster: CloudCluster, name = 'kubelab'): Promise<string | undefined> {
+async function readDefaultAnnotation(cluster: CloudCluster, name = 'kubelab'): Promise<string | undefined> {
   const ingressClass = await cluster.find<IngressClass>(ingressClassKind, name);
   return ingressClass?.metadata.annotations?.[defaultClassAnnotation];
 }
 
-const nginx = (isDefaultClass: boolean): IngressClass => ({
+const makeNginxClass = (isDefaultClass: boolean): IngressClass => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'IngressClass',
   metadata: { name: 'nginx', annotations: { [defaultClassAnnotation]: String(isDefaultClass) } },
@@ -30,12 +30,12 @@ const nginx = (isDefaultClass: boolean): IngressClass => ({
 t.test('the class kubelab is the default until there is another default class', async (t) => {
   const cluster = await CloudCluster.start(t);
   startIngressController(cluster);
-  await cluster.waitUntil('the class is there', async () => (await isDefault(cluster)) === 'true');
-  await cluster.create(ingressClassKind, nginx(false));
+  await cluster.waitUntil('the class is there', async () => (await readDefaultAnnotation(cluster)) === 'true');
+  await cluster.create(ingressClassKind, makeNginxClass(false));
   await cluster.advance(1_000);
-  t.equal(await isDefault(cluster), 'true');
-  await cluster.patch(ingressClassKind, 'nginx', nginx(true));
-  await cluster.waitUntil('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
+  t.equal(await readDefaultAnnotation(cluster), 'true');
+  await cluster.patch(ingressClassKind, 'nginx', makeNginxClass(true));
+  await cluster.waitUntil('kubelab is not the default', async () => (await readDefaultAnnotation(cluster)) === 'false');
   const ingress = await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
@@ -50,7 +50,7 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   const tryPort = async (_: string, port: number) => (port < 443 ? 'notAllowed' : undefined);
-  startIngressController(cluster, machineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }));
+  startIngressController(cluster, createMachineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }));
   await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
   await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
@@ -71,14 +71,14 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
 
 t.test('a deleted kubelab IngressClass is recreated only when the controller restarts', async (t) => {
   const cluster = await CloudCluster.start(t);
-  await cluster.create(ingressClassKind, nginx(true));
+  await cluster.create(ingressClassKind, makeNginxClass(true));
   startIngressController(cluster);
-  await cluster.waitUntil('kubelab is not the default', async () => (await isDefault(cluster)) === 'false');
+  await cluster.waitUntil('kubelab is not the default', async () => (await readDefaultAnnotation(cluster)) === 'false');
   await cluster.delete(ingressClassKind, 'kubelab');
   await cluster.advance(60_000);
-  t.equal(await isDefault(cluster), undefined);
+  t.equal(await readDefaultAnnotation(cluster), undefined);
   await cluster.stopControllers();
   startIngressController(cluster);
-  await cluster.waitUntil('the class exists again', async () => (await isDefault(cluster)) !== undefined);
+  await cluster.waitUntil('the class exists again', async () => (await readDefaultAnnotation(cluster)) !== undefined);
   t.strictSame(cluster.errors, []);
 });

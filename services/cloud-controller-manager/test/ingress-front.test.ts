@@ -15,13 +15,13 @@ const { log } = telemetry;
  */
 function createFront(host: string, responds: boolean) {
   const watches: ApiRequest[] = [];
-  const never = new Promise<never>(() => {});
+  const pendingForever = new Promise<never>(() => {});
   const body = Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items: [] }));
   const transport: ApiTransport = {
-    request: () => (responds ? Promise.resolve({ code: 200, headers: {}, body }) : never),
+    request: () => (responds ? Promise.resolve({ code: 200, headers: {}, body }) : pendingForever),
     stream: (request) => {
       watches.push(request);
-      return never;
+      return pendingForever;
     },
     close: () => Promise.resolve(),
   };

@@ -41,17 +41,17 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
       defaultBackend: { service: { name: 'web', port: { number: 80 } } },
     },
   });
-  const nodePorts = async () => {
+  const readNodePorts = async () => {
     const service = await cluster.find<Service>(serviceKind, serviceName);
     return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
   };
-  await cluster.waitUntil('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
+  await cluster.waitUntil('the Service has no NodePorts', async () => (await readNodePorts()) === '0,0,0,0');
   await cluster.stopControllers();
   await cluster.createLoadBalancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
   startIngressController(cluster, { http: 31_080, https: 31_443 });
   await cluster.waitUntil('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
   await cluster.delete(serviceKind, 'other');
-  await cluster.waitUntil('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');
+  await cluster.waitUntil('the NodePorts are set', async () => (await readNodePorts()) === '31080,31443,0,0');
 
   const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
   const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
@@ -64,8 +64,8 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
 t.test('while Ingresses are served, an unresponsive leader is replaced within five seconds', async (t) => {
   const cluster = await CloudCluster.start(t);
   const transport = cluster.transportOf(user);
-  let isUrgent = false;
-  let isCutOff = false;
+  let needsFastFailover = false;
+  let isPartitioned = false;
   const createElector = (identity: string, isUnresponsive: () => boolean) =>
     new LeaderElector({
       world: cluster.world,
@@ -76,18 +76,18 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
       }),
       name: 'cloud-controller-manager',
       identity,
-      isUrgent: () => isUrgent,
+      isUrgent: () => needsFastFailover,
       lead: waitForAbort,
     });
-  const [firstElector, secondElector] = [createElector('first', () => isCutOff), createElector('second', () => false)];
+  const [firstElector, secondElector] = [createElector('first', () => isPartitioned), createElector('second', () => false)];
   firstElector.start();
   await cluster.waitUntil('the first leads', () => firstElector.isLeader);
   secondElector.start();
-  isUrgent = true;
+  needsFastFailover = true;
   firstElector.renewNow();
   await cluster.advance(electionTimes.leaseDurationMs);
   t.notOk(secondElector.isLeader);
-  isCutOff = true;
+  isPartitioned = true;
   await cluster.advance(5_000);
   t.ok(secondElector.isLeader);
   await cluster.runUntilDone(() => secondElector.stop());

@@ -83,9 +83,9 @@ t.test('each request is counted for its Service, and recorded with its attempts'
 
 t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
   const client = connect({ host, port: await startIngress(t) });
-  const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
-  client.write(`GET /a HTTP/1.1\r\nHost: a\r\n${offer}\r\n`);
-  client.write(`POST /b HTTP/1.1\r\nHost: a\r\n${offer}Content-Length: 8\r\n\r\nfirst`);
+  const upgradeHeaders = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
+  client.write(`GET /a HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}\r\n`);
+  client.write(`POST /b HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}Content-Length: 8\r\n\r\nfirst`);
   let received = '';
   client.on('data', (data) => {
     received += String(data);
@@ -129,9 +129,9 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
 });
 
 t.test('the server keeps serving after accept() errors', async (t) => {
-  const listening = t.capture(Server.prototype, 'listen', Server.prototype.listen);
+  const getListenCalls = t.capture(Server.prototype, 'listen', Server.prototype.listen);
   const port = await startIngress(t);
-  const [, ...servers] = listening(); // The first listener is the backend.
+  const [, ...servers] = getListenCalls(); // The first listener is the backend.
   for (const { receiver } of [...servers, ...servers])
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
   const client = connect({ host, port });

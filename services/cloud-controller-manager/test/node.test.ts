@@ -1,7 +1,7 @@
 import { type Node, nodeKind } from '@kubelab/api';
 import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
-import { machineProvider } from '../src/machine/provider.js';
+import { createMachineProvider } from '../src/machine/provider.js';
 import type { CloudProvider, InstanceMetadata } from '../src/provider.js';
 import { CloudCluster } from './harness.js';
 
@@ -18,7 +18,7 @@ function markUnreachable(cluster: CloudCluster, name: string): Promise<Node> {
 t.test('a node gets its provider ID, and its other fields are unchanged', async (t) => {
   const cluster = await CloudCluster.start(t);
   const { metadata, spec } = await cluster.addNode('node-1');
-  cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
+  cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1'] }));
   const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
   await cluster.waitUntil('the ID is there', async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
   t.strictSame((await getNode()).metadata.labels, metadata.labels);
@@ -40,7 +40,7 @@ t.test(
     };
     const cloud: CloudProvider = {
       name: 'test',
-      instances: { metadata: async () => metadata, exists: async () => true },
+      instances: { getMetadata: async () => metadata, exists: async () => true },
     };
     cluster.startControllers(cloud);
     const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
@@ -61,7 +61,7 @@ t.test(
 t.test("a Node is deleted only if it was removed from the provider's list and is not Ready", async (t) => {
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
-  cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
+  cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
   const listNodeNames = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
   await cluster.waitUntil('both have an ID', async () => {
     const nodes = await cluster.list<Node>(nodeKind);
@@ -69,7 +69,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   });
   for (const name of ['node-1', 'by-hand']) await markUnreachable(cluster, name);
   await cluster.stopControllers();
-  cluster.startControllers(machineProvider({ loadBalancers, nodes: ['node-1'] }));
+  cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1'] }));
   await cluster.advance(60_000);
   t.strictSame(await listNodeNames(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
   await markUnreachable(cluster, 'node-2');
@@ -83,15 +83,15 @@ t.test('changes to the node list apply without a restart, and external nodes are
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
   await markUnreachable(cluster, 'joined');
   const nodes = new LiveValue<readonly string[]>(['node-1']);
-  cluster.startControllers(machineProvider({ loadBalancers, nodes }));
-  const idOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
-  await cluster.waitUntil('node-1 is known', async () => (await idOf('node-1')) !== undefined);
+  cluster.startControllers(createMachineProvider({ loadBalancers, nodes }));
+  const providerIdOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
+  await cluster.waitUntil('node-1 is known', async () => (await providerIdOf('node-1')) !== undefined);
   await markUnreachable(cluster, 'node-1');
   nodes.set(['node-1', 'node-2']);
-  await cluster.waitUntil('the added node is known', async () => (await idOf('node-2')) !== undefined);
+  await cluster.waitUntil('the added node is known', async () => (await providerIdOf('node-2')) !== undefined);
   nodes.set(['node-2']);
   await cluster.waitUntil('node-1 is gone', async () => (await cluster.find(nodeKind, 'node-1')) === undefined);
-  t.equal(await idOf('joined'), undefined);
+  t.equal(await providerIdOf('joined'), undefined);
   t.strictSame(cluster.errors, []);
 });
 
@@ -100,13 +100,13 @@ t.test('a taint that is added during initialization stays', async (t) => {
   await cluster.addNode('node-1', { spec: { taints: [taint] } });
   let respond: ((metadata: InstanceMetadata) => void) | undefined;
   let response: Promise<InstanceMetadata> | undefined;
-  const metadata = () => {
+  const getMetadata = () => {
     response ??= new Promise((resolve) => {
       respond = resolve;
     });
     return response;
   };
-  cluster.startControllers({ name: 'test', instances: { metadata, exists: async () => true } });
+  cluster.startControllers({ name: 'test', instances: { getMetadata, exists: async () => true } });
   await cluster.waitUntil('the provider is called', async () => respond !== undefined);
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, userTaint] } });
   respond?.({ providerId: 'test://1' });

@@ -4,7 +4,7 @@ import { RouteTable } from '../src/ingress/routes.js';
 
 type Spec = NonNullable<Ingress['spec']>;
 
-function ingress(name: string, spec: Spec, creationTimestamp = '2026-01-01T00:00:00Z'): Ingress {
+function makeIngress(name: string, spec: Spec, creationTimestamp = '2026-01-01T00:00:00Z'): Ingress {
   const metadata = { name, namespace: 'default', creationTimestamp };
   return { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec };
 }
@@ -52,15 +52,15 @@ t.test('paths match as in the examples of the Kubernetes documentation', async (
     ['Prefix', '/aaa/bbb', '/aaa/bbbxyz', false],
     ['ImplementationSpecific', '/foo', '/foo/bar', true],
   ];
-  for (const [type, path, requestPath, matches] of cases) {
-    const table = new RouteTable([ingress('a', { rules: [rule(undefined, `${type} ${path}`)] })]);
-    t.equal(findService(table, `any.example${requestPath}`) !== undefined, matches, `${type} ${path}: ${requestPath}`);
+  for (const [type, path, requestPath, shouldMatch] of cases) {
+    const table = new RouteTable([makeIngress('a', { rules: [rule(undefined, `${type} ${path}`)] })]);
+    t.equal(findService(table, `any.example${requestPath}`) !== undefined, shouldMatch, `${type} ${path}: ${requestPath}`);
   }
 });
 
 t.test('the longest matching path wins, and Exact wins over Prefix', async (t) => {
   const paths = ['Prefix /', 'Prefix /aaa', 'Prefix /aaa/bbb', 'Exact /aaa'];
-  const table = new RouteTable([ingress('a', { rules: [rule('h', ...paths)] })]);
+  const table = new RouteTable([makeIngress('a', { rules: [rule('h', ...paths)] })]);
   t.equal(findService(table, 'h/aaa/bbb/c'), 'h Prefix /aaa/bbb');
   t.equal(findService(table, 'h/aaa/c'), 'h Prefix /aaa');
   t.equal(findService(table, 'h/aaa'), 'h Exact /aaa');
@@ -71,7 +71,7 @@ t.test(
   'an exact host wins over a single-label wildcard, which wins over a rule without a host',
   async (t) => {
     const hosts = ['www.Example.com', '*.example.com', undefined];
-    const table = new RouteTable([ingress('a', { rules: hosts.map((host) => rule(host, 'Prefix /')) })]);
+    const table = new RouteTable([makeIngress('a', { rules: hosts.map((host) => rule(host, 'Prefix /')) })]);
     t.equal(findService(table, 'www.example.com/'), 'www.Example.com Prefix /');
     t.equal(findService(table, 'api.example.com/'), '*.example.com Prefix /');
     t.equal(findService(table, 'a.b.example.com/'), 'Prefix /');
@@ -83,9 +83,9 @@ t.test(
   "an unmatched path uses the host's default backend, or else that of an Ingress without rules",
   async (t) => {
     const table = new RouteTable([
-      ingress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: makeBackend('rest of a') }),
-      ingress('b', { rules: [rule('b', 'Prefix /x')] }),
-      ingress('c', { defaultBackend: makeBackend('everything else') }),
+      makeIngress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: makeBackend('rest of a') }),
+      makeIngress('b', { rules: [rule('b', 'Prefix /x')] }),
+      makeIngress('c', { defaultBackend: makeBackend('everything else') }),
     ]);
     t.equal(findService(table, 'a/y'), 'rest of a');
     t.equal(findService(table, 'b/y'), 'everything else');
@@ -96,7 +96,7 @@ t.test(
 
 t.test('the older of two Ingresses with the same host and path applies', async (t) => {
   const ingressCreatedAt = (name: string, time: string) =>
-    ingress(
+    makeIngress(
       name,
       { rules: [{ http: { paths: [{ path: '/', pathType: 'Prefix', backend: makeBackend(name) }] } }] },
       time,

@@ -1,7 +1,7 @@
 import { type Service, serviceKind } from '@kubelab/api';
 import t from 'tap';
 import type { PortProblem } from '../src/machine/load-balancers.js';
-import { machineProvider } from '../src/machine/provider.js';
+import { createMachineProvider } from '../src/machine/provider.js';
 import { CloudCluster } from './harness.js';
 
 const range = '127.160.0.0/16';
@@ -12,7 +12,7 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
-    cluster.startControllers(machineProvider({ loadBalancers: { range } }));
+    cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
     await cluster.createLoadBalancer('a');
     await cluster.createLoadBalancer('b', { ports: [{ port: 53, protocol: 'UDP' }] });
     t.equal(await cluster.published('a'), '127.160.0.1');
@@ -41,14 +41,14 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
-    cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
+    cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     for (const name of ['a', 'b']) await cluster.createLoadBalancer(name);
     const originalAddresses = [await cluster.published('a'), await cluster.published('b')];
     await cluster.stopControllers();
     await cluster.patch(serviceKind, 'a', { spec: { type: 'ClusterIP' } });
     await cluster.createLoadBalancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
-    cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
+    cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     t.equal(await cluster.published('c'), originalAddresses[0], 'Service c gets the address that Service a released');
     t.equal(await cluster.addressOf('b'), originalAddresses[1]);
     t.equal(
@@ -66,7 +66,7 @@ t.test(
 t.test('an exhausted address range is reported, and the Service gets the next free address', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
+  cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
   for (const name of ['a', 'b', 'c']) await cluster.createLoadBalancer(name);
   await cluster.waitUntil('the Event', async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0);
   t.match(await cluster.events('SyncLoadBalancerFailed'), [
@@ -82,7 +82,7 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
 t.test('loadBalancerIP selects a free address of the range', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.startControllers(machineProvider({ loadBalancers: { range } }));
+  cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
   await cluster.createLoadBalancer('a', { loadBalancerIP: '127.160.9.9' });
   t.equal(await cluster.published('a'), '127.160.9.9');
   await cluster.patch(serviceKind, 'a', { spec: { loadBalancerIP: '127.160.9.10' } });
@@ -101,7 +101,7 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
 t.test('Services of other controllers are left alone', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.startControllers(machineProvider({ loadBalancers: { range } }));
+  cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
   await cluster.createLoadBalancer('classed', { loadBalancerClass: 'example.com/other' });
   await cluster.createLoadBalancer('taken-over');
   await cluster.published('taken-over');
@@ -122,7 +122,7 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     let problem: PortProblem | undefined = 'notAllowed';
-    cluster.startControllers(machineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
+    cluster.startControllers(createMachineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
     await cluster.createLoadBalancer('a');
     await cluster.waitUntil(
       'the lack of a ready node is reported',
@@ -149,7 +149,7 @@ t.test(
 );
 
 t.test('the suggested sysctl command allows all ports of the Service', async (t) => {
-  const { loadBalancers } = machineProvider({ loadBalancers: { range, tryPort: async () => 'notAllowed' } });
+  const { loadBalancers } = createMachineProvider({ loadBalancers: { range, tryPort: async () => 'notAllowed' } });
   const service: Service = {
     apiVersion: 'v1',
     kind: 'Service',
@@ -163,11 +163,11 @@ t.test('the suggested sysctl command allows all ports of the Service', async (t)
 t.test('after a change of the range, Services get new addresses', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
-  cluster.startControllers(machineProvider({ loadBalancers: { range } }));
+  cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
   await cluster.createLoadBalancer('a');
   await cluster.published('a');
   await cluster.stopControllers();
-  cluster.startControllers(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
+  cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
   await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');
   t.strictSame(cluster.errors, []);
 });

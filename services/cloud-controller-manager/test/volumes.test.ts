@@ -94,9 +94,9 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   t.match(await cluster.get(volumeAttachmentKind, attachmentKey), { status: { attached: true } });
 
   const dataSource = { kind: 'PersistentVolumeClaim', name: 'data' };
-  const larger = { resources: { requests: { storage: '2Gi' } } };
-  await cluster.patch(claimKind, 'data', { spec: larger });
-  const cloneId = await createClaim('clone', { dataSource, ...larger });
+  const largerRequest = { resources: { requests: { storage: '2Gi' } } };
+  await cluster.patch(claimKind, 'data', { spec: largerRequest });
+  const cloneId = await createClaim('clone', { dataSource, ...largerRequest });
   t.match(await cluster.get(claimKind, 'data'), { status: { capacity: { storage: '2Gi' } } });
   t.match(await cluster.events('ProvisioningFailed'), [
     /attached to node-1; it is cloned when no pod uses it/,

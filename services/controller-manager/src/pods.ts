@@ -28,13 +28,13 @@ export function availability(
   pod: Pod,
   minReadySeconds: number,
   nowMs: number,
-): { available: boolean; inMs?: number } {
+): { available: boolean; availableInMs?: number } {
   const condition = readyCondition(pod);
   if (condition?.status !== 'True') return { available: false };
   const sinceMs = nowMs - Date.parse(condition.lastTransitionTime ?? '');
-  const neededMs = minReadySeconds * 1000;
-  if (neededMs === 0 || sinceMs >= neededMs) return { available: true };
-  return { available: false, inMs: neededMs - sinceMs };
+  const minReadyMs = minReadySeconds * 1000;
+  if (minReadyMs === 0 || sinceMs >= minReadyMs) return { available: true };
+  return { available: false, availableInMs: minReadyMs - sinceMs };
 }
 
 /** Returns the pod's address of an IP family, or undefined if it has none yet. */

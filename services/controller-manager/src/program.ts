@@ -43,7 +43,7 @@ export async function startProgram(
     program,
     address: watchableProcess(context, { name, address: server.address, tls }).address,
     lease: leaseName,
-    kubernetesFlags: kubernetesFlags(program, keyFiles),
+    kubernetesFlags: buildKubernetesFlags(program, keyFiles),
     lead: (signal) => runControllers(companionControllers, { world, log, tracer, client, events, options }, signal),
   });
   return {
@@ -59,7 +59,7 @@ export async function startProgram(
 }
 
 /** kube-controller-manager needs no flag for the root CA: it publishes the CA from its kubeconfig. */
-function kubernetesFlags({ directory }: ProgramConfig, keyFiles: KeyFiles): Record<string, string> {
+function buildKubernetesFlags({ directory }: ProgramConfig, keyFiles: KeyFiles): Record<string, string> {
   return {
     ...Object.fromEntries(Object.entries(keyFiles).filter(([, path]) => path !== '')),
     'use-service-account-credentials': 'true',

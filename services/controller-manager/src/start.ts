@@ -9,7 +9,7 @@ import {
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { CertificateKeyPair } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
-import { type MayChange, serveWire } from '@kubelab/wire';
+import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import { type Controller, runControllers } from './controller.js';
@@ -19,7 +19,7 @@ import { rootCaPublisher } from './controllers/namespaces/namespace-defaults.js'
 export const leaseName = 'kube-controller-manager';
 
 export interface ControllerManagerConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   /** The path of a kubeconfig, whose apiserver is used instead of `apiservers`. */
   readonly kubeconfig?: string | undefined;
   /** The names of the controllers to run: `*` for all, `-name` to leave one out. */
@@ -85,7 +85,7 @@ export async function startControllerManager(
   const address = server?.address ?? config.listen;
   // With an external cluster (--kubeconfig), do not monitor other components for exits: their loopback
   // addresses may be on another machine.
-  const watchesPeers = kubeconfig === undefined && timingsOf(world).noticesEndedProcesses;
+  const watchesPeers = kubeconfig === undefined && timingsOf(world).detectsProcessExit;
   const watchable = watchesPeers ? watchableProcess(context, { name, address, tls }) : undefined;
   const controllerContext = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
   const elector = new LeaderElector({
@@ -97,7 +97,7 @@ export async function startControllerManager(
     identity: name,
     watchable,
     lead: (signal) => runControllers(enabledControllers, controllerContext, signal),
-    observed: () => {
+    onLeaseObserved: () => {
       hasObservedLease = true;
     },
   });

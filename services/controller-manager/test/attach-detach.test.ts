@@ -17,10 +17,10 @@ import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } fro
 import { TestCluster } from './harness.js';
 
 const uniqueName = 'kubernetes.io/csi/disk.example^x';
-const outOfService = {
+const outOfServicePatch = {
   spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] },
 };
-const notReady = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
+const notReadyPatch = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
 const size = { storage: '1Gi' };
 
 const volume = (spec: object = {}, metadata: object = {}) => ({
@@ -147,18 +147,18 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
 t.test("a terminating pod's volume stays on a lost node until the out-of-service taint", async (t) => {
   const { cluster, createCompetingPods, attachedNodes, reported } = await startCluster(t);
   await createCompetingPods();
-  await cluster.patch(nodeKind, 'node-1', notReady, 'status');
+  await cluster.patch(nodeKind, 'node-1', notReadyPatch, 'status');
   await cluster.delete(podKind, 'a');
   await cluster.advance(5_000);
   t.strictSame(await attachedNodes(), ['node-1']);
-  await cluster.patch(nodeKind, 'node-1', outOfService);
+  await cluster.patch(nodeKind, 'node-1', outOfServicePatch);
   t.strictSame([await attachedNodes(), await reported()], [['node-2'], undefined]);
 });
 
 t.test('a volume is force-detached from a lost node six minutes after its pod is deleted', async (t) => {
   const { cluster, createCompetingPods, attachedNodes } = await startCluster(t);
   await createCompetingPods();
-  await cluster.patch(nodeKind, 'node-1', notReady, 'status');
+  await cluster.patch(nodeKind, 'node-1', notReadyPatch, 'status');
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(355_000);
   t.strictSame(await attachedNodes(), ['node-1']);
@@ -205,13 +205,13 @@ t.test(
       persistentVolumeKind,
       volume({ persistentVolumeReclaimPolicy: 'Delete' }, { annotations }),
     );
-    const local = {
+    const localClass = {
       apiVersion: 'storage.k8s.io/v1',
       kind: 'StorageClass',
       metadata: { name: 'local' },
       provisioner: 'kubelab.dev/local',
     };
-    await cluster.create(storageClassKind, local);
+    await cluster.create(storageClassKind, localClass);
     const specsByError = {
       'requested PV is too small': { resources: { requests: { storage: '5Gi' } } },
       'storageClassName does not match': { storageClassName: 'b' },

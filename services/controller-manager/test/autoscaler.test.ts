@@ -90,15 +90,15 @@ t.test('each container needs a request for the measured resource, including side
     ...(cpu === undefined ? {} : { resources: { requests: { cpu } } }),
   });
   const sidecar = (cpu?: string): Container => ({ ...requesting('proxy', cpu), restartPolicy: 'Always' });
-  const main = requesting('main', '1');
+  const mainContainer = requesting('main', '1');
   const table: readonly (readonly [spec: PodSpec, replicas: number | string])[] = [
-    [{ containers: [main], initContainers: [sidecar('3')] }, 1],
-    [{ containers: [main], initContainers: [requesting('prepares')] }, 4],
+    [{ containers: [mainContainer], initContainers: [sidecar('3')] }, 1],
+    [{ containers: [mainContainer], initContainers: [requesting('prepares')] }, 4],
     [
-      { containers: [main], initContainers: [sidecar()] },
+      { containers: [mainContainer], initContainers: [sidecar()] },
       'missing request for cpu in container proxy of Pod p',
     ],
-    [{ containers: [main, requesting('other')] }, 'missing request for cpu in container other of Pod p'],
+    [{ containers: [mainContainer, requesting('other')] }, 'missing request for cpu in container other of Pod p'],
     [{ containers: [requesting('main', '0')] }, 'no metrics returned matched known pods'],
   ];
   for (const [spec, replicas] of table) {
@@ -125,7 +125,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
   const history = newHistory();
   t.match(
     decideReplicas(spec, history, { currentReplicas: 2, desiredReplicas: 18, nowMs: atSecond(0) }),
-    { replicas: 6, limited: ['ScaleUpLimit'] },
+    { replicas: 6, limitReason: ['ScaleUpLimit'] },
     'at most four more pods, or twice as many, in 15 s',
   );
   recordScaleEvent(history, 2, 6, atSecond(0));
@@ -143,7 +143,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
   t.match(decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(400) }), { replicas: 3 });
   t.match(decideReplicas(spec, newHistory(), { currentReplicas: 19, desiredReplicas: 50, nowMs: atSecond(0) }), {
     replicas: 20,
-    limited: ['TooManyReplicas'],
+    limitReason: ['TooManyReplicas'],
   });
   const slow = {
     ...spec,
@@ -153,13 +153,13 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
   };
   t.match(decideReplicas(slow, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), {
     replicas: 4,
-    limited: ['ScaleDownLimit'],
+    limitReason: ['ScaleDownLimit'],
   });
-  const never = {
+  const noScaleDown = {
     ...spec,
     behavior: { scaleDown: { stabilizationWindowSeconds: 0, selectPolicy: 'Disabled' } },
   };
-  t.match(decideReplicas(never, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), { replicas: 5 });
+  t.match(decideReplicas(noScaleDown, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), { replicas: 5 });
 });
 
 const makeDeployment = (): Deployment => ({
@@ -208,26 +208,26 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
     podBehavior: () => ({ readyAfterMs: 500 }),
     mockResponse,
   });
-  const lab = cluster;
-  await lab.create(deploymentKind, makeDeployment());
-  await lab.advance(60_000);
-  await lab.create(autoscalerKind, makeAutoscaler());
-  const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await lab.waitUntil('five', async () => (await replicas()) === 5, 120_000);
+  const testCluster = cluster;
+  await testCluster.create(deploymentKind, makeDeployment());
+  await testCluster.advance(60_000);
+  await testCluster.create(autoscalerKind, makeAutoscaler());
+  const replicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
+  await testCluster.waitUntil('five', async () => (await replicas()) === 5, 120_000);
   t.match(
-    (await lab.events('SuccessfulRescale'))[0],
+    (await testCluster.events('SuccessfulRescale'))[0],
     /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
   );
-  const status = async () => (await lab.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
-  await lab.advance(20_000);
+  const status = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+  await testCluster.advance(20_000);
   t.match(
     (await status())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
     { status: 'True', reason: 'TooManyReplicas' },
   );
   perPod = 5;
-  await lab.advance(200_000);
+  await testCluster.advance(200_000);
   t.equal(await replicas(), 5, 'stabilized');
-  await lab.waitUntil('one', async () => (await replicas()) === 1, 400_000);
+  await testCluster.waitUntil('one', async () => (await replicas()) === 1, 400_000);
   t.match(
     (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
@@ -235,7 +235,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   t.match((await status())?.currentMetrics, [
     { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 5 } } },
   ]);
-  t.strictSame(lab.errors, []);
+  t.strictSame(testCluster.errors, []);
 });
 
 t.test('Pods, Object and External metrics are read from the custom and external metrics APIs', async (t) => {
@@ -243,13 +243,13 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' };
   const customApiPath = '/apis/custom.metrics.k8s.io';
   const requestedPaths: string[] = [];
-  let installed = true;
+  let isAdapterInstalled = true;
   const makeValueList = (items: readonly (readonly [name: string, value: string])[]) => ({
     items: items.map(([name, value]) => ({ describedObject: { name }, value })),
   });
   let cluster: TestCluster | undefined;
   const mockResponse = ({ path, query = {} }: ApiRequest) => {
-    if (!path.includes('.metrics.k8s.io') || !installed) return undefined;
+    if (!path.includes('.metrics.k8s.io') || !isAdapterInstalled) return undefined;
     if (path === customApiPath) return { preferredVersion: { version: 'v1beta2' } };
     if (path.endsWith('.metrics.k8s.io')) return { preferredVersion: { version: 'v1beta1' } };
     requestedPaths.push(`${path}?${Object.entries(query).join('&')}`);
@@ -262,9 +262,9 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     podBehavior: () => ({ readyAfterMs: 500 }),
     mockResponse,
   });
-  const lab = cluster;
-  await lab.create(deploymentKind, makeDeployment());
-  await lab.advance(60_000);
+  const testCluster = cluster;
+  await testCluster.create(deploymentKind, makeDeployment());
+  await testCluster.advance(60_000);
   const averageTarget = (averageValue: string) => ({ type: 'AverageValue', averageValue });
   const metrics: MetricSpec[] = [
     { type: 'Pods', pods: { metric: { name: 'requests' }, target: averageTarget('1') } },
@@ -276,22 +276,22 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   ];
   const { spec, ...rest } = makeAutoscaler();
   if (spec === undefined) throw new Error('an autoscaler has a spec');
-  await lab.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
-  const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await lab.waitUntil('three', async () => (await replicas()) === 3, 60_000);
+  await testCluster.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
+  const replicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
+  await testCluster.waitUntil('three', async () => (await replicas()) === 3, 60_000);
   t.strictSame(requestedPaths.slice(0, 3), [
     `${customApiPath}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${customApiPath}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
     '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue?labelSelector,name=a',
   ]);
-  const status = async () => (await lab.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+  const status = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
   t.match((await status())?.currentMetrics, [
     { type: 'Pods', pods: { metric: { name: 'requests' }, current: { averageValue: '1500m' } } },
     { type: 'Object', object: { describedObject: ingress, current: { value: '10' } } },
     { type: 'External', external: { metric: queue } },
   ]);
-  installed = false;
-  await lab.advance(40_000);
+  isAdapterInstalled = false;
+  await testCluster.advance(40_000);
   t.match(
     (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     {
@@ -323,7 +323,7 @@ t.test('without a metrics API the autoscaler sets ScalingActive to False and doe
 t.test('the HPA scales up from zero only if the HPA itself scaled the workload to zero', async (t) => {
   let value = '0';
   let isCrashed = false;
-  const lab = await TestCluster.start(t, {
+  const testCluster = await TestCluster.start(t, {
     controllers: ['horizontalpodautoscaling'],
     kubernetesVersion: newestVersion,
     mockResponse: ({ path }) =>
@@ -337,22 +337,22 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
       return undefined;
     },
   });
-  await lab.create(deploymentKind, makeDeployment());
+  await testCluster.create(deploymentKind, makeDeployment());
   const target = { type: 'AverageValue', averageValue: '5' };
   const metrics = [{ type: 'External', external: { metric: { name: 'queue' }, target } }];
   const behavior = { scaleDown: { stabilizationWindowSeconds: 0 } };
   const { spec, ...rest } = makeAutoscaler();
-  await lab.create(autoscalerKind, { ...rest, spec: { ...spec, minReplicas: 0, metrics, behavior } });
+  await testCluster.create(autoscalerKind, { ...rest, spec: { ...spec, minReplicas: 0, metrics, behavior } });
   const advanceAndReadState = async () => {
-    await lab.advance(20_000);
-    const { status } = await lab.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');
+    await testCluster.advance(20_000);
+    const { status } = await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');
     const zero = status?.conditions?.find(({ type }) => type === 'ScaledToZero');
-    const { replicas } = (await lab.get<Deployment>(deploymentKind, 'web')).spec ?? {};
+    const { replicas } = (await testCluster.get<Deployment>(deploymentKind, 'web')).spec ?? {};
     return [replicas, zero?.status, status?.observedGeneration];
   };
   t.strictSame(await advanceAndReadState(), [0, 'True', 1]);
   value = '15';
   t.strictSame(await advanceAndReadState(), [3, 'False', 1]);
-  await lab.patch(deploymentKind, 'web', { spec: { replicas: 0 } });
+  await testCluster.patch(deploymentKind, 'web', { spec: { replicas: 0 } });
   t.strictSame(await advanceAndReadState(), [0, 'False', 1]);
 });

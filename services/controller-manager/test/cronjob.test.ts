@@ -6,7 +6,7 @@ import { cronJobKind, jobKind } from '../src/kinds.js';
 import { controllerReference } from '../src/owners.js';
 import { type PodBehavior, TestCluster } from './harness.js';
 
-const iso = (ms: number | undefined) =>
+const formatIsoMinute = (ms: number | undefined) =>
   ms === undefined ? 'never' : new Date(ms).toISOString().slice(0, 16);
 const table: readonly (readonly [schedule: string, zone: string, after: string, next: string])[] = [
   ['*/15 * * * *', 'UTC', '2026-01-01T00:07:30', '2026-01-01T00:15'],
@@ -31,7 +31,7 @@ const table: readonly (readonly [schedule: string, zone: string, after: string, 
 ];
 t.test('schedules are parsed as in crontab(5) and Kubernetes', async (t) => {
   for (const [schedule, zone, startTime, expectedNextRun] of table)
-    t.equal(iso(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))), expectedNextRun, `${schedule} ${zone}`);
+    t.equal(formatIsoMinute(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))), expectedNextRun, `${schedule} ${zone}`);
   for (const invalidSchedule of [
     '* * * *',
     '60 * * * *',
@@ -67,21 +67,21 @@ const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
   podBehavior: (pod: Pod) => PodBehavior = () => ({ readyAfterMs: 100, exitAfterMs: 1_000 }),
 ) => TestCluster.start(t, { controllers: ['cronjob', 'job', 'garbage-collector'], podBehavior });
-const jobs = async (cluster: TestCluster) =>
+const listJobNames = async (cluster: TestCluster) =>
   (await cluster.list<Job>(jobKind)).map(({ metadata }) => metadata.name).sort();
-const minute = 60_000;
-const nameAt = (cluster: TestCluster, minutesAgo: number) =>
-  `tick-${Math.floor(cluster.world.clock.nowMs() / minute) - minutesAgo}`;
+const minuteMs = 60_000;
+const jobNameMinutesAgo = (cluster: TestCluster, minutesAgo: number) =>
+  `tick-${Math.floor(cluster.world.clock.nowMs() / minuteMs) - minutesAgo}`;
 
 t.test(
   'a cron job creates one job per minute, named by its time, and respects the history limit',
   async (t) => {
     const cluster = await startCluster(t);
     await cluster.create(cronJobKind, makeCronJob({ successfulJobsHistoryLimit: 2 }));
-    await cluster.advance(minute + 5_000);
-    t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
-    await cluster.advance(4 * minute);
-    t.strictSame(await jobs(cluster), [nameAt(cluster, 1), nameAt(cluster, 0)]);
+    await cluster.advance(minuteMs + 5_000);
+    t.strictSame(await listJobNames(cluster), [jobNameMinutesAgo(cluster, 0)]);
+    await cluster.advance(4 * minuteMs);
+    t.strictSame(await listJobNames(cluster), [jobNameMinutesAgo(cluster, 1), jobNameMinutesAgo(cluster, 0)]);
     const { status } = await cluster.get<CronJob>(cronJobKind, 'tick');
     t.ok(status?.lastScheduleTime?.endsWith(':00Z'));
     t.ok(status?.lastSuccessfulTime);
@@ -102,14 +102,14 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
   ] as const) {
     const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
     await cluster.create(cronJobKind, makeCronJob({ concurrencyPolicy }));
-    await cluster.advance(3 * minute + 5_000);
-    t.equal((await jobs(cluster)).length, count, concurrencyPolicy);
+    await cluster.advance(3 * minuteMs + 5_000);
+    t.equal((await listJobNames(cluster)).length, count, concurrencyPolicy);
     const { status } = await cluster.get<CronJob>(cronJobKind, 'tick');
     t.equal(status?.active?.length, count);
     const skipEvents = await cluster.events('JobAlreadyActive');
     if (concurrencyPolicy === 'Forbid')
       t.match(skipEvents[0], /prior execution is running and concurrency policy is Forbid/);
-    if (concurrencyPolicy === 'Replace') t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
+    if (concurrencyPolicy === 'Replace') t.strictSame(await listJobNames(cluster), [jobNameMinutesAgo(cluster, 0)]);
   }
 });
 
@@ -117,12 +117,12 @@ t.test(
   'concurrencyPolicy ignores a manual Job, but applies to a scheduled Job missing from the status',
   async (t) => {
     const scheduled = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
-    const manual = { 'cronjob.kubernetes.io/instantiate': 'manual' };
+    const manualAnnotations = { 'cronjob.kubernetes.io/instantiate': 'manual' };
     for (const [concurrencyPolicy, annotations, expectedJobs] of [
-      ['Forbid', manual, (cluster: TestCluster) => ['other', nameAt(cluster, 1)]],
-      ['Replace', manual, (cluster: TestCluster) => ['other', nameAt(cluster, 0)]],
+      ['Forbid', manualAnnotations, (cluster: TestCluster) => ['other', jobNameMinutesAgo(cluster, 1)]],
+      ['Replace', manualAnnotations, (cluster: TestCluster) => ['other', jobNameMinutesAgo(cluster, 0)]],
       ['Forbid', scheduled, () => ['other']],
-      ['Replace', scheduled, (cluster: TestCluster) => [nameAt(cluster, 0)]],
+      ['Replace', scheduled, (cluster: TestCluster) => [jobNameMinutesAgo(cluster, 0)]],
     ] as const) {
       const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
       const owner = await cluster.create(cronJobKind, makeCronJob({ concurrencyPolicy }));
@@ -137,10 +137,10 @@ t.test(
         },
         ...makeCronJob().spec?.jobTemplate,
       });
-      await cluster.advance(2 * minute);
-      const isManual = annotations === manual;
+      await cluster.advance(2 * minuteMs);
+      const isManual = annotations === manualAnnotations;
       const label = `${concurrencyPolicy}, ${isManual ? 'manual' : 'lost'}`;
-      t.strictSame(await jobs(cluster), expectedJobs(cluster), label);
+      t.strictSame(await listJobNames(cluster), expectedJobs(cluster), label);
       const text = 'UnexpectedJob: Saw a job that the controller did not create or forgot: other';
       t.strictSame(await cluster.events('UnexpectedJob'), isManual ? [text] : [], label);
       t.strictSame(cluster.errors, []);
@@ -151,18 +151,18 @@ t.test(
 t.test('a suspended cron job starts nothing; afterwards only the latest missed run starts', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(cronJobKind, makeCronJob({ suspend: true }));
-  await cluster.advance(5 * minute + 5_000);
-  t.strictSame(await jobs(cluster), []);
+  await cluster.advance(5 * minuteMs + 5_000);
+  t.strictSame(await listJobNames(cluster), []);
   await cluster.patch(cronJobKind, 'tick', { spec: { suspend: false } });
   await cluster.advance(3_000);
-  t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
+  t.strictSame(await listJobNames(cluster), [jobNameMinutesAgo(cluster, 0)]);
 });
 
 t.test('a schedule with an impossible date is reported in an Event', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(cronJobKind, makeCronJob({ timeZone: 'Europe/Berlin', schedule: '59 23 31 2 *' }));
-  await cluster.advance(2 * minute);
-  t.strictSame(await jobs(cluster), []);
+  await cluster.advance(2 * minuteMs);
+  t.strictSame(await listJobNames(cluster), []);
   t.strictSame(await cluster.events('InvalidSchedule'), [
     'InvalidSchedule: invalid schedule: 59 23 31 2 * : time difference between two schedules is less than 1 second',
   ]);
@@ -172,8 +172,8 @@ t.test('a schedule with an impossible date is reported in an Event', async (t) =
 t.test('failed jobs have their own history limit', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, exitAfterMs: 500, exitCode: 1 }));
   await cluster.create(cronJobKind, makeCronJob({ failedJobsHistoryLimit: 1 }));
-  await cluster.advance(4 * minute + 30_000);
-  t.equal((await jobs(cluster)).length, 1);
+  await cluster.advance(4 * minuteMs + 30_000);
+  t.equal((await listJobNames(cluster)).length, 1);
 });
 
 t.test(
@@ -181,20 +181,20 @@ t.test(
   async (t) => {
     const schedule = parseSchedule('* * * * *');
     const parseTime = (text: string) => Date.parse(text);
-    const lastScheduledAt = (lastScheduleTime: string, overrides: object = {}): CronJob => ({
+    const cronJobLastRunAt = (lastScheduleTime: string, overrides: object = {}): CronJob => ({
       ...makeCronJob(overrides),
       status: { lastScheduleTime },
     });
-    const some = mostRecentScheduleTime(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
-    t.strictSame([iso(some.atMs), some.missed], ['2026-01-01T00:05', 5]);
-    const late = mostRecentScheduleTime(
-      lastScheduledAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
+    const some = mostRecentScheduleTime(cronJobLastRunAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
+    t.strictSame([formatIsoMinute(some.atMs), some.missedCount], ['2026-01-01T00:05', 5]);
+    const pastDeadline = mostRecentScheduleTime(
+      cronJobLastRunAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),
       parseTime('2026-01-01T01:05:30Z'),
     );
-    t.equal(late.atMs, undefined);
-    const many = mostRecentScheduleTime(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-03T12:00:30Z'));
-    t.ok(many.missed > 100);
-    t.equal(iso(many.atMs), '2026-01-03T12:00');
+    t.equal(pastDeadline.atMs, undefined);
+    const manyMissed = mostRecentScheduleTime(cronJobLastRunAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-03T12:00:30Z'));
+    t.ok(manyMissed.missedCount > 100);
+    t.equal(formatIsoMinute(manyMissed.atMs), '2026-01-03T12:00');
   },
 );

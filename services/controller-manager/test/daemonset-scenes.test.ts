@@ -10,7 +10,7 @@ import {
   deletionMetadata,
   baseObject,
   type Metadata,
-  ofRevision,
+  revisionLabels,
   ownedBy,
   podInState,
   revisionsOf,
@@ -23,7 +23,7 @@ const surge = { maxSurge: 1, maxUnavailable: 0 };
 /** Builds a pod from a name of the form NODE-REVISION: `a-old` runs on node a and has the old revision. */
 function makeDaemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
   const [node, revision = ''] = name.split('-');
-  return podInState(state, name, { ...ownedBy(daemonSet), ...ofRevision(revision), ...metadata }, node);
+  return podInState(state, name, { ...ownedBy(daemonSet), ...revisionLabels(revision), ...metadata }, node);
 }
 
 /** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */

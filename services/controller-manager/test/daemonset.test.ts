@@ -16,7 +16,7 @@ const startCluster = (
   podBehavior: (pod: Pod) => PodBehavior = () => ({ readyAfterMs: 1_000 }),
 ) => TestCluster.start(t, { controllers: ['daemonset', 'garbage-collector'], nodes, podBehavior });
 const status = async (cluster: TestCluster) => (await cluster.get<DaemonSet>(daemonSetKind, 'agent')).status;
-const image = (pod: Pod) => pod.spec?.containers[0]?.image;
+const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
@@ -81,14 +81,14 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
   await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
-  let least = 3;
+  let fewestReady = 3;
   await cluster.waitUntil('all new', async () => {
-    const now = await status(cluster);
-    if (now?.observedGeneration === 2) least = Math.min(least, now.numberReady);
-    return now?.updatedNumberScheduled === 3 && now.numberAvailable === 3;
+    const currentStatus = await status(cluster);
+    if (currentStatus?.observedGeneration === 2) fewestReady = Math.min(fewestReady, currentStatus.numberReady);
+    return currentStatus?.updatedNumberScheduled === 3 && currentStatus.numberAvailable === 3;
   });
-  t.equal(least, 2, 'one at a time');
-  t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.equal(fewestReady, 2, 'one at a time');
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:2', 'node:2']);
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
   t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
 });
@@ -99,29 +99,29 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
   await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
-  let least = 3;
-  let most = 0;
+  let fewestReady = 3;
+  let mostPods = 0;
   await cluster.waitUntil('all new', async () => {
-    const now = await status(cluster);
-    least = Math.min(least, now?.numberAvailable ?? 0);
+    const currentStatus = await status(cluster);
+    fewestReady = Math.min(fewestReady, currentStatus?.numberAvailable ?? 0);
     const pods = await cluster.listPods();
-    most = Math.max(most, pods.length);
-    return pods.length === 3 && pods.every((pod) => image(pod) === 'node:2');
+    mostPods = Math.max(mostPods, pods.length);
+    return pods.length === 3 && pods.every((pod) => imageOf(pod) === 'node:2');
   });
-  t.equal(least, 3, 'never fewer than three');
-  t.ok(most >= 4 && most <= 5, `${most} at once`);
+  t.equal(fewestReady, 3, 'never fewer than three');
+  t.ok(mostPods >= 4 && mostPods <= 5, `${mostPods} at once`);
 });
 
 t.test('OnDelete replaces no pods; a rolling update to a broken image stops at maxUnavailable', async (t) => {
-  const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
+  const cluster = await startCluster(t, (pod) => (imageOf(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy: { type: 'OnDelete' } }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(10_000);
-  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:1']);
   await cluster.patch(daemonSetKind, 'agent', { spec: { updateStrategy: { type: 'RollingUpdate' } } });
   await cluster.advance(30_000);
-  t.equal((await cluster.listPods()).filter((pod) => image(pod) === 'bad').length, 1);
+  t.equal((await cluster.listPods()).filter((pod) => imageOf(pod) === 'bad').length, 1);
   t.equal((await status(cluster))?.numberReady, 2);
 });
 
@@ -157,7 +157,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
 });
 
 t.test('during a surge, a node counts as updated only after its old pod is gone', async (t) => {
-  const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
+  const cluster = await startCluster(t, (pod) => (imageOf(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
   const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
   await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);

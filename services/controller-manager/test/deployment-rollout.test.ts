@@ -9,14 +9,14 @@ const makeDeployment = (replicas: number, overrides: object = {}): Deployment =>
   metadata: { name: 'web', namespace: 'default' },
   spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...overrides },
 });
-const image = (pod: Pod) => pod.spec?.containers[0]?.image;
+const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
 /** By default, pods become ready after a second, except those with the image `bad`. */
 const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
-  podBehavior: (pod: Pod) => PodBehavior = (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 1_000 }),
+  podBehavior: (pod: Pod) => PodBehavior = (pod) => (imageOf(pod) === 'bad' ? {} : { readyAfterMs: 1_000 }),
 ) =>
   TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'garbage-collector'],
@@ -29,13 +29,13 @@ const progressing = async (cluster: TestCluster) =>
   (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
 const listReplicaSets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isRolledOut = async (cluster: TestCluster) => {
-  const { metadata, spec, status: now } = await getDeployment(cluster);
+  const { metadata, spec, status: currentStatus } = await getDeployment(cluster);
   const desiredReplicas = spec?.replicas ?? 1;
   return (
-    now?.observedGeneration === metadata.generation &&
-    now?.updatedReplicas === desiredReplicas &&
-    now.replicas === desiredReplicas &&
-    now.availableReplicas === desiredReplicas
+    currentStatus?.observedGeneration === metadata.generation &&
+    currentStatus?.updatedReplicas === desiredReplicas &&
+    currentStatus.replicas === desiredReplicas &&
+    currentStatus.availableReplicas === desiredReplicas
   );
 };
 
@@ -50,18 +50,18 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
     message: /^ReplicaSet "web-\w+" has successfully progressed\.$/,
   });
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
-  let [least, most] = [5, 5];
+  let [fewestAvailable, mostPods] = [5, 5];
   await cluster.waitUntil('rolled', async () => {
-    const now = await status(cluster);
-    least = Math.min(least, now?.availableReplicas ?? 0);
+    const currentStatus = await status(cluster);
+    fewestAvailable = Math.min(fewestAvailable, currentStatus?.availableReplicas ?? 0);
     const runningCount = (await cluster.listPods()).filter(
       (pod) => pod.metadata.deletionTimestamp === undefined,
     ).length;
-    most = Math.max(most, runningCount);
+    mostPods = Math.max(mostPods, runningCount);
     return isRolledOut(cluster);
   });
-  t.ok(least >= 4 && most <= 6, `between ${least} available and ${most} pods`);
-  t.ok((await cluster.listPods()).every((pod) => image(pod) === 'node:2'));
+  t.ok(fewestAvailable >= 4 && mostPods <= 6, `between ${fewestAvailable} available and ${mostPods} pods`);
+  t.ok((await cluster.listPods()).every((pod) => imageOf(pod) === 'node:2'));
   t.match((await cluster.events('ScalingReplicaSet'))[0], /Scaled up replica set web-\w+ from 0 to 5/);
   t.equal((await getDeployment(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], '2');
   t.strictSame(cluster.errors, []);
@@ -120,8 +120,8 @@ t.test('a late request of a former leader does not resize a set that its success
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
   t.equal(set?.spec?.replicas, 7);
   const target = { namespace: 'default', name: set?.metadata.name ?? '' };
-  const late = cluster.client.for<ReplicaSet>(replicaSetKind).patch(target, 'json', firstPatch);
-  await t.rejects(late, /rejected our request/);
+  const replayedRequest = cluster.client.for<ReplicaSet>(replicaSetKind).patch(target, 'json', firstPatch);
+  await t.rejects(replayedRequest, /rejected our request/);
 });
 
 t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
@@ -183,7 +183,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   t.equal((await listReplicaSets(cluster)).length, 1, 'no new set while old pods terminate');
   t.has((await getDeployment(cluster)).metadata, revision('1'));
   await cluster.waitUntil('new', async () => {
-    const images = new Set((await cluster.listPods()).map(image));
+    const images = new Set((await cluster.listPods()).map(imageOf));
     t.ok(images.size <= 1, 'one version');
     return images.has('node:2') && isRolledOut(cluster);
   });
@@ -198,7 +198,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
   await cluster.advance(20_000);
-  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:1']);
   t.match(await progressing(cluster), {
     status: 'Unknown',
     reason: 'DeploymentPaused',

@@ -5,7 +5,7 @@ import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
 import t from 'tap';
 import { deploymentController } from '../src/controllers/workloads/deployment.js';
 import { maxUnavailableOf, surgeOf } from '../src/controllers/workloads/deployment-limits.js';
-import { missingAnnotations, newSet } from '../src/controllers/workloads/deployment-revisions.js';
+import { missingAnnotations, buildReplicaSet } from '../src/controllers/workloads/deployment-revisions.js';
 import { scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
 import { rolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
 import {
@@ -195,12 +195,12 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
     [`${prefix}revision`]: '32',
     [`${prefix}revision-history`]: '1,30',
   });
-  const long = `${'2,'.repeat(998)}2`;
-  for (const history of [long, `1,${long}`])
-    t.equal(annotationsForHistory(history)[`${prefix}revision-history`], `${long},30`);
+  const longHistory = `${'2,'.repeat(998)}2`;
+  for (const history of [longHistory, `1,${longHistory}`])
+    t.equal(annotationsForHistory(history)[`${prefix}revision-history`], `${longHistory},30`);
   t.strictSame(missingAnnotations(makeDeployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
   t.strictSame(missingAnnotations(makeDeployment(), undefined, []), { [`${prefix}revision`]: '1' });
-  t.equal(newSet(makeDeployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
+  t.equal(buildReplicaSet(makeDeployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
 });
 
 t.test('Recreate waits for running old pods, but not for failed or unrelated pods', async (t) => {
@@ -245,8 +245,8 @@ t.test('a failed ReplicaSet creation records an Event; creating an empty set doe
 });
 
 t.test('an annotation rolls a Deployment back', async (t) => {
-  const firstSet = newSet(makeDeployment({ replicas: 0, template: templateOf('old') }), []);
-  const latest = newSet(makeDeployment({ replicas: 0 }), [firstSet]);
+  const firstSet = buildReplicaSet(makeDeployment({ replicas: 0, template: templateOf('old') }), []);
+  const latestSet = buildReplicaSet(makeDeployment({ replicas: 0 }), [firstSet]);
   for (const [revision, image, event] of [
     ['0', 'old', 'to revision 1'],
     ['2', 'new', 'the same template'],
@@ -257,7 +257,7 @@ t.test('an annotation rolls a Deployment back', async (t) => {
       deploymentController,
       makeDeployment({ replicas: 0 }, {}, { annotations }),
       firstSet,
-      latest,
+      latestSet,
     );
     t.strictSame(await scene.run(), ['PUT deployments/web']);
     t.match(scene.written('deployments/web'), { spec: { template: templateOf(image) } });

@@ -98,8 +98,8 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const late = rolloutStatus(stuck, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
-  t.match(late.conditions, [
+  const timedOutStatus = rolloutStatus(stuck, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
+  t.match(timedOutStatus.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },
   ]);
@@ -142,22 +142,22 @@ t.test('expectations are satisfied by the observed events, or expire after a tim
 });
 
 t.test('a creation without a response counts as expected, because the object may still appear', async (t) => {
-  const lost = new ApiError(statusErrors.serviceUnavailable('gone').status, {
+  const lostResponseError = new ApiError(statusErrors.serviceUnavailable('gone').status, {
     cause: new WireError('unavailable', 'the connection broke'),
   });
   const rejectionError = statusErrors.tooManyRequests('busy', 1);
-  const outcomes = [undefined, lost, rejectionError];
-  let notMade = 0;
+  const outcomes = [undefined, lostResponseError, rejectionError];
+  let notCreatedCount = 0;
   const failure = await slowStart(
     [...Array(9).keys()],
     {},
     async (index) => outcomes[index],
     () => {
-      notMade += 1;
+      notCreatedCount += 1;
     },
   );
-  t.equal(failure, lost);
-  t.equal(notMade, 7, 'one creation was rejected and six were not attempted');
+  t.equal(failure, lostResponseError);
+  t.equal(notCreatedCount, 7, 'one creation was rejected and six were not attempted');
 });
 
 t.test('only the first 16 pod creations of a burst carry the trace context', async (t) => {

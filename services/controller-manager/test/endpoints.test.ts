@@ -86,7 +86,7 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
 });
 
 t.test('Endpoints left by a deleted Service are removed; those that await their Service stay', async (t) => {
-  const manualEndpoints = (name: string): Endpoints => ({
+  const makeEndpoints = (name: string): Endpoints => ({
     apiVersion: 'v1',
     kind: 'Endpoints',
     metadata: { name, namespace: 'default' },
@@ -95,23 +95,23 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   const cluster = await TestCluster.start(t, {
     controllers: ['endpoints'],
     beforeControllers: async (setupCluster) => {
-      await setupCluster.create(endpointsKind, manualEndpoints('left'));
-      await setupCluster.create(endpointsKind, manualEndpoints('kept'));
+      await setupCluster.create(endpointsKind, makeEndpoints('left'));
+      await setupCluster.create(endpointsKind, makeEndpoints('kept'));
       const { selector: _selector, ...spec } = makeService().spec ?? {};
       const { metadata, ...rest } = makeService();
       await setupCluster.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
     },
   });
   await cluster.waitUntil('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
-  await cluster.create(endpointsKind, manualEndpoints('early'));
+  await cluster.create(endpointsKind, makeEndpoints('early'));
   await cluster.patch(endpointsKind, 'early', { subsets: [{ addresses: [{ ip: '192.0.2.2' }] }] });
   await cluster.advance(5_000);
   t.ok(await cluster.find(endpointsKind, 'early'));
   t.ok(await cluster.find(endpointsKind, 'kept'));
   // Endpoints left by a controller that was disconnected or paused when the Service was deleted.
   const labels = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' };
-  const late = manualEndpoints('late');
-  await cluster.create(endpointsKind, { ...late, metadata: { ...late.metadata, labels } });
+  const leftoverEndpoints = makeEndpoints('late');
+  await cluster.create(endpointsKind, { ...leftoverEndpoints, metadata: { ...leftoverEndpoints.metadata, labels } });
   await cluster.waitUntil(
     'gone, too',
     async () => (await cluster.find(endpointsKind, 'late')) === undefined,
@@ -238,12 +238,12 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     metadata: { name: 'own', namespace: 'default' },
     subsets: [{ addresses: [{ ip: '192.0.2.1' }, { ip: '2001:db8::1' }], ports: [{ port: 9 }] }],
   });
-  const mirroredSlices = async () =>
+  const listMirroredSlices = async () =>
     (await cluster.list<EndpointSlice>(endpointSliceKind)).filter(
       ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'own',
     );
-  await cluster.waitUntil('mirrored', async () => (await mirroredSlices()).length === 2);
-  t.strictSame((await mirroredSlices()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
+  await cluster.waitUntil('mirrored', async () => (await listMirroredSlices()).length === 2);
+  t.strictSame((await listMirroredSlices()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
   t.strictSame(cluster.errors, []);
 });
 

@@ -84,8 +84,8 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
   t.strictSame(set?.metadata.ownerReferences ?? [], []);
   await cluster.create(deploymentKind, makeDeployment());
   await cluster.waitUntil('adopted', async () => {
-    const [now] = await cluster.list<ReplicaSet>(replicaSetKind);
-    return now?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
+    const [replicaSet] = await cluster.list<ReplicaSet>(replicaSetKind);
+    return replicaSet?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
   });
   await cluster.advance(3_000);
   t.strictSame(await countObjects(cluster), [1, 1, 2], 'the same template creates no new objects');
@@ -93,7 +93,7 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
 
 t.test('an owner with another uid does not count; the reference to a missing owner is removed', async (t) => {
   const cluster = await startCluster(t);
-  const map = (name: string, owners: string[], uids: string[]): ConfigMap => ({
+  const makeConfigMap = (name: string, owners: string[], uids: string[]): ConfigMap => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: {
@@ -107,9 +107,9 @@ t.test('an owner with another uid does not count; the reference to a missing own
       })),
     },
   });
-  const owner = await cluster.create<ConfigMap>(configMapKind, map('owner', [], []));
-  await cluster.create(configMapKind, map('wrong', ['owner'], ['another-uid']));
-  await cluster.create(configMapKind, map('both', ['owner', 'gone'], [owner.metadata.uid ?? '', 'gone-uid']));
+  const owner = await cluster.create<ConfigMap>(configMapKind, makeConfigMap('owner', [], []));
+  await cluster.create(configMapKind, makeConfigMap('wrong', ['owner'], ['another-uid']));
+  await cluster.create(configMapKind, makeConfigMap('both', ['owner', 'gone'], [owner.metadata.uid ?? '', 'gone-uid']));
   await cluster.waitUntil('collected', async () => (await cluster.find(configMapKind, 'wrong')) === undefined);
   await cluster.waitUntil(
     'struck off',
@@ -123,7 +123,7 @@ t.test('an owner with another uid does not count; the reference to a missing own
  * Creates a ConfigMap with owners. `blocksOwner`: the owners wait for its deletion if they
  * are deleted in the foreground.
  */
-const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocksOwner = true): ConfigMap => ({
+const makeOwnedConfigMap = (name: string, owners: readonly ConfigMap[], blocksOwner = true): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: {
@@ -141,11 +141,11 @@ const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocksOwner 
 
 t.test('foreground: dependents with another owner stay, and do not block the deletion', async (t) => {
   const cluster = await startCluster(t);
-  const firstOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('first', []));
-  const secondOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('second', []));
-  await cluster.create(configMapKind, ownedConfigMap('both', [firstOwner, secondOwner]));
-  const only = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('only', [firstOwner]));
-  await cluster.create(configMapKind, ownedConfigMap('below', [only]));
+  const firstOwner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('first', []));
+  const secondOwner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('second', []));
+  await cluster.create(configMapKind, makeOwnedConfigMap('both', [firstOwner, secondOwner]));
+  const singleOwnerChild = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('only', [firstOwner]));
+  await cluster.create(configMapKind, makeOwnedConfigMap('below', [singleOwnerChild]));
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'first', { propagationPolicy: 'Foreground' });
   await cluster.waitUntil('gone', async () => (await cluster.find(configMapKind, 'first')) === undefined, 30_000);
@@ -165,9 +165,9 @@ t.test('foreground: dependents with another owner stay, and do not block the del
 
 t.test('foreground: objects in an ownership cycle are eventually deleted', async (t) => {
   const cluster = await startCluster(t);
-  const firstOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('one', []));
-  const secondOwner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('two', [firstOwner]));
-  const { ownerReferences } = ownedConfigMap('one', [secondOwner]).metadata;
+  const firstOwner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('one', []));
+  const secondOwner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('two', [firstOwner]));
+  const { ownerReferences } = makeOwnedConfigMap('one', [secondOwner]).metadata;
   await cluster.patch(configMapKind, 'one', { metadata: { ownerReferences } });
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'one', { propagationPolicy: 'Foreground' });
@@ -179,17 +179,17 @@ t.test('foreground: objects in an ownership cycle are eventually deleted', async
 
 t.test('owners in another namespace are invalid, also for cluster-scoped objects', async (t) => {
   const cluster = await startCluster(t);
-  const owner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('owner', []));
-  const child = ownedConfigMap('child', [owner]);
+  const owner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('owner', []));
+  const child = makeOwnedConfigMap('child', [owner]);
   await cluster.create(configMapKind, {
     ...child,
     metadata: { ...child.metadata, namespace: 'kube-public' },
   });
   const { ownerReferences = [] } = child.metadata;
   const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'kept', ownerReferences } };
-  const lost = ownerReferences.map((reference) => ({ ...reference, name: 'lost', uid: 'lost-uid' }));
+  const danglingReferences = ownerReferences.map((reference) => ({ ...reference, name: 'lost', uid: 'lost-uid' }));
   await cluster.create(nodeKind, node);
-  await cluster.create(nodeKind, { ...node, metadata: { name: 'kept-too', ownerReferences: lost } });
+  await cluster.create(nodeKind, { ...node, metadata: { name: 'kept-too', ownerReferences: danglingReferences } });
   await cluster.waitUntil(
     'collected',
     async () => (await cluster.find(configMapKind, 'child')) === undefined,
@@ -223,8 +223,8 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     metadata: { name: 'team' },
   });
   await cluster.waitUntil('published', async () => {
-    const maps = await cluster.list<ConfigMap>(configMapKind);
-    return maps.some(
+    const configMaps = await cluster.list<ConfigMap>(configMapKind);
+    return configMaps.some(
       ({ metadata, data }) =>
         metadata.namespace === 'team' &&
         metadata.name === 'kube-root-ca.crt' &&
@@ -238,12 +238,12 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
   });
   const metadataWithFinalizer = {
-    ...ownedConfigMap('held', []).metadata,
+    ...makeOwnedConfigMap('held', []).metadata,
     namespace: 'team',
     finalizers: ['example.com/hold'],
   };
-  const map = await cluster.create<ConfigMap>(configMapKind, {
-    ...ownedConfigMap('held', []),
+  const heldConfigMap = await cluster.create<ConfigMap>(configMapKind, {
+    ...makeOwnedConfigMap('held', []),
     metadata: metadataWithFinalizer,
   });
   await cluster.delete(namespaceKind, 'team');
@@ -274,7 +274,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     status: 'False',
     reason: 'ContentDeleted',
   });
-  const target = { namespace: 'team', name: map.metadata.name };
+  const target = { namespace: 'team', name: heldConfigMap.metadata.name };
   const clearFinalizers = { metadata: { finalizers: [] } };
   await cluster.runUntilDone(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
   await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);

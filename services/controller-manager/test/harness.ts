@@ -36,7 +36,7 @@ export interface ClusterSetup extends Versioned {
   readonly mockResponse?: (request: ApiRequest) => unknown;
 }
 
-const manager = { name: 'system:kube-controller-manager', groups: ['system:authenticated'] };
+const controllerManagerUser = { name: 'system:kube-controller-manager', groups: ['system:authenticated'] };
 
 /**
  * The real apiserver with a store in memory, the requested controllers with their real permissions, simulated
@@ -83,9 +83,9 @@ export class TestCluster extends SimulatedCluster {
     if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
     const { world, options } = this;
     const log = this.errorRecordingLogger('controller-manager');
-    const transport = this.transportOf(manager);
+    const transport = this.transportOf(controllerManagerUser);
     const client = new Client(
-      intercepting(transport, refuse ?? (() => undefined), mockResponse ?? (() => undefined)),
+      withInterceptors(transport, refuse ?? (() => undefined), mockResponse ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
     this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);
@@ -106,7 +106,7 @@ export class TestCluster extends SimulatedCluster {
     pods.addHandlers({
       changed: (pod) => {
         this.podHistory.push(pod);
-        kubelet.look(pod);
+        kubelet.syncPod(pod);
       },
     });
     nodes.start();
@@ -122,7 +122,7 @@ export class TestCluster extends SimulatedCluster {
   }
 }
 
-function intercepting(
+function withInterceptors(
   transport: ApiTransport,
   refuse: (request: ApiRequest) => string | undefined,
   respond: (request: ApiRequest) => unknown,
@@ -135,8 +135,8 @@ function intercepting(
     request: (request) => {
       const message = refuse(request);
       if (message !== undefined) return reply(403, { ...status, message, code: 403 });
-      const mocked = respond(request);
-      return mocked === undefined ? transport.request(request) : reply(200, mocked);
+      const mockBody = respond(request);
+      return mockBody === undefined ? transport.request(request) : reply(200, mockBody);
     },
   };
 }
@@ -162,14 +162,14 @@ class FakeKubelet {
   }
 
   /** Schedules the pod's next step: binding, becoming ready, exiting or terminating. */
-  look(pod: Pod): void {
+  syncPod(pod: Pod): void {
     const { uid, deletionTimestamp, namespace, name } = pod.metadata;
     const behavior = this.#podBehavior(pod);
     const { client } = this.#cluster;
     if ((pod.spec?.nodeName ?? '') === '') {
       const target = this.#chooseNode(pod);
       if (target === undefined || deletionTimestamp !== undefined) return;
-      this.#once(`bind ${uid}`, 0, async () => {
+      this.#scheduleOnce(`bind ${uid}`, 0, async () => {
         const body = {
           apiVersion: 'v1',
           kind: 'Binding',
@@ -181,13 +181,13 @@ class FakeKubelet {
       return;
     }
     if (deletionTimestamp !== undefined) {
-      this.#once(`stop ${uid}`, behavior.stopAfterMs ?? 100, () => this.#terminatePod(pod, behavior.exitCode ?? 0, true));
+      this.#scheduleOnce(`stop ${uid}`, behavior.stopAfterMs ?? 100, () => this.#terminatePod(pod, behavior.exitCode ?? 0, true));
       return;
     }
     if (behavior.readyAfterMs !== undefined)
-      this.#once(`ready ${uid}`, behavior.readyAfterMs, () => this.#setRunning(pod));
+      this.#scheduleOnce(`ready ${uid}`, behavior.readyAfterMs, () => this.#setRunning(pod));
     if (behavior.exitAfterMs !== undefined)
-      this.#once(`exit ${uid}`, behavior.exitAfterMs, () => this.#terminatePod(pod, behavior.exitCode ?? 0, false));
+      this.#scheduleOnce(`exit ${uid}`, behavior.exitAfterMs, () => this.#terminatePod(pod, behavior.exitCode ?? 0, false));
   }
 
   /** Chooses the node of the pod's affinity, or else the one with the fewest pods. */
@@ -201,7 +201,7 @@ class FakeKubelet {
     return nodeNames.sort((a, b) => countPodsOn(a) - countPodsOn(b) || (a < b ? -1 : 1))[0];
   }
 
-  #once(actionKey: string, afterMs: number, run: () => Promise<unknown>): void {
+  #scheduleOnce(actionKey: string, afterMs: number, run: () => Promise<unknown>): void {
     if (this.#scheduledActions.has(actionKey)) return;
     this.#scheduledActions.add(actionKey);
     this.#cluster.world.timers.setTimeout(() => {
@@ -218,7 +218,7 @@ class FakeKubelet {
     const currentPod = this.#pods.get(`${metadata.namespace}/${metadata.name}`);
     if (currentPod?.metadata.uid !== metadata.uid || currentPod?.metadata.deletionTimestamp !== undefined) return;
     if (currentPod?.status?.phase !== 'Pending') return;
-    const now = this.#now();
+    const now = this.#currentTimestamp();
     this.#lastHostNumber += 1;
     const readyCondition = { type: 'Ready', status: 'True', lastTransitionTime: now };
     const podIP = `10.244.1.${this.#lastHostNumber}`;
@@ -233,7 +233,7 @@ class FakeKubelet {
     const isFinished = currentPod.status?.phase === 'Succeeded' || currentPod.status?.phase === 'Failed';
     if (!isDeleting && currentPod.metadata.deletionTimestamp !== undefined) return;
     if (!isFinished) {
-      const now = this.#now();
+      const now = this.#currentTimestamp();
       const phase = exitCode === 0 && !isDeleting ? 'Succeeded' : 'Failed';
       const terminated = { exitCode, startedAt: now, finishedAt: now };
       const containerStatuses = (pod.spec?.containers ?? []).map(({ name, image = '' }) => ({
@@ -259,7 +259,7 @@ class FakeKubelet {
     await this.#cluster.client.for<Pod>(podKind).patch(target, 'merge', { status });
   }
 
-  #now(): string {
+  #currentTimestamp(): string {
     return new Date(this.#cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   }
 }

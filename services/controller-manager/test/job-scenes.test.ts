@@ -6,10 +6,10 @@ import t from 'tap';
 import { jobController } from '../src/controllers/jobs/job.js';
 import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
 import { Backoff } from '../src/controllers/jobs/job-backoff.js';
-import { outcomeOf } from '../src/controllers/jobs/job-conditions.js';
+import { decideOutcome } from '../src/controllers/jobs/job-conditions.js';
 import { completionIndexKey, indexFailureKey, indexIgnoredKey } from '../src/controllers/jobs/job-indexes.js';
 import { planPods } from '../src/controllers/jobs/job-pods.js';
-import { judgeFailure } from '../src/controllers/jobs/job-policy.js';
+import { matchFailurePolicy } from '../src/controllers/jobs/job-policy.js';
 import {
   atSecond,
   deletionMetadata,
@@ -23,18 +23,18 @@ import {
 } from './scene.js';
 
 type Spec = Partial<NonNullable<Job['spec']>>;
-const job = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
+const makeJob = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
   ...baseObject('Job', 'work'),
   spec: { ...workload, ...spec },
   status: { startTime: atSecond(-10), ...status },
 });
 const makePod = (state: string, name = 'x', metadata: Metadata = {}) =>
-  podInState(state, name, { finalizers: [trackingFinalizer], ...ownedBy(job()), ...metadata });
-const indexed = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
+  podInState(state, name, { finalizers: [trackingFinalizer], ...ownedBy(makeJob()), ...metadata });
+const indexedSpec = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
 const withIndex = (index: number, overrides = {}) => ({
   annotations: { [completionIndexKey]: String(index), ...overrides },
 });
-const onUnready = (action: string) => ({
+const policyForUnreadyPods = (action: string) => ({
   podFailurePolicy: { rules: [{ action, onPodConditions: [{ type: 'Ready', status: 'False' }] }] },
 });
 
@@ -54,38 +54,38 @@ const exitedStatus = (exitCode: number, seconds = 0) => ({
 });
 
 t.test('a Job fails or succeeds exactly when a limit or success criterion is reached', async (t) => {
-  const onFailure = (backoffLimit: number) =>
-    job({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
+  const makeOnFailureJob = (backoffLimit: number) =>
+    makeJob({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
   const restarted = (phase: string) => withContainers(phase, { restartCount: 1 });
-  const needsTwoIndexes = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexed };
+  const needsTwoIndexes = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexedSpec };
   // Each case has a Job, its pods, and the expected reason. Without a reason, the Job keeps running. Every
   // Job started 10 s ago.
   const cases: [Job, Pod[], reason?: string][] = [
-    [job({}, { failed: 6 }), []],
-    [job({}, { failed: 6 }), [makePod('Failed')], 'BackoffLimitExceeded'],
-    [onFailure(2), [restarted('Running'), restarted('Failed')]],
-    [onFailure(2), [restarted('Running'), restarted('Pending')], 'BackoffLimitExceeded'],
-    [onFailure(0), [makePod('Running')]],
-    [job({ backoffLimit: 1 }), [restarted('Running')]],
-    [job({ activeDeadlineSeconds: 11 }), []],
-    [job({ activeDeadlineSeconds: 10 }), [], 'DeadlineExceeded'],
-    [job({ activeDeadlineSeconds: 10, suspend: true }), []],
-    [job({ activeDeadlineSeconds: 10 }, { conditions: [{ type: 'Suspended', status: 'True' }] }), []],
-    [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0' }), []],
-    [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0,1' }), [], 'MaxFailedIndexesExceeded'],
-    [job(needsTwoIndexes, { completedIndexes: '0,1,3-9' }), []],
-    [job(needsTwoIndexes, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
-    [job(), [makePod('Succeeded'), makePod('Running', 'y')]],
-    [job(onUnready('FailJob')), [makePod('Succeeded')], 'CompletionsReached'],
+    [makeJob({}, { failed: 6 }), []],
+    [makeJob({}, { failed: 6 }), [makePod('Failed')], 'BackoffLimitExceeded'],
+    [makeOnFailureJob(2), [restarted('Running'), restarted('Failed')]],
+    [makeOnFailureJob(2), [restarted('Running'), restarted('Pending')], 'BackoffLimitExceeded'],
+    [makeOnFailureJob(0), [makePod('Running')]],
+    [makeJob({ backoffLimit: 1 }), [restarted('Running')]],
+    [makeJob({ activeDeadlineSeconds: 11 }), []],
+    [makeJob({ activeDeadlineSeconds: 10 }), [], 'DeadlineExceeded'],
+    [makeJob({ activeDeadlineSeconds: 10, suspend: true }), []],
+    [makeJob({ activeDeadlineSeconds: 10 }, { conditions: [{ type: 'Suspended', status: 'True' }] }), []],
+    [makeJob({ maxFailedIndexes: 1, ...indexedSpec }, { failedIndexes: '0' }), []],
+    [makeJob({ maxFailedIndexes: 1, ...indexedSpec }, { failedIndexes: '0,1' }), [], 'MaxFailedIndexesExceeded'],
+    [makeJob(needsTwoIndexes, { completedIndexes: '0,1,3-9' }), []],
+    [makeJob(needsTwoIndexes, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
+    [makeJob(), [makePod('Succeeded'), makePod('Running', 'y')]],
+    [makeJob(policyForUnreadyPods('FailJob')), [makePod('Succeeded')], 'CompletionsReached'],
     [
-      job({}, { failed: 9, conditions: [{ type: 'SuccessCriteriaMet', status: 'True', reason: 'Earlier' }] }),
+      makeJob({}, { failed: 9, conditions: [{ type: 'SuccessCriteriaMet', status: 'True', reason: 'Earlier' }] }),
       [],
       'Earlier',
     ],
-    [job({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
+    [makeJob({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
   ];
   t.strictSame(
-    cases.map(([testJob, pods]) => outcomeOf(testJob, pods, countPods(testJob, pods), sceneStartMs)?.reason),
+    cases.map(([testJob, pods]) => decideOutcome(testJob, pods, countPods(testJob, pods), sceneStartMs)?.reason),
     cases.map(([, , reason]) => reason),
   );
 });
@@ -97,7 +97,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     { action: 'FailJob', onExitCodes: { operator: 'NotIn', values: [2] } },
     { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
   ];
-  const actionFor = (failedPod: Pod) => judgeFailure(job({ podFailurePolicy: { rules } }), failedPod).action;
+  const actionFor = (failedPod: Pod) => matchFailurePolicy(makeJob({ podFailurePolicy: { rules } }), failedPod).action;
   const containers = [{}, exitedStatus(0), exitedStatus(1), exitedStatus(2), { name: 'side', ...exitedStatus(2) }, exitedStatus(3)];
   t.equal(
     containers.map((status) => actionFor(withContainers('Failed', status))).join(),
@@ -116,14 +116,14 @@ t.test('a terminating pod counts as failed, unless the Job awaits its exit or su
   for (const [spec, endingCondition, expectedFailedUids, released] of [
     [{}, undefined, 'going,failed', 2],
     [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
-    [onUnready('Count'), undefined, 'failed', 1],
+    [policyForUnreadyPods('Count'), undefined, 'failed', 1],
     [{}, 'SuccessCriteriaMet', 'failed', 3],
     [{}, 'FailureTarget', 'going,busy,failed', 3],
   ] as const) {
-    const { status, release } = countPods(job(spec), pods, endingCondition);
+    const { status, release } = countPods(makeJob(spec), pods, endingCondition);
     t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [expectedFailedUids, released]);
   }
-  t.equal(countPods({ ...job(), ...baseObject('Job', 'work', deletionMetadata) }, pods).release.length, 3);
+  t.equal(countPods({ ...makeJob(), ...baseObject('Job', 'work', deletionMetadata) }, pods).release.length, 3);
 });
 
 t.test(
@@ -131,7 +131,7 @@ t.test(
   async (t) => {
     const backoffSecondsAfter = (...finishedPods: Pod[]) => {
       const backoff = new Backoff();
-      backoff.note(finishedPods);
+      backoff.recordFinished(finishedPods);
       return Math.max(0, backoff.endsAtMs - sceneStartMs) / 1000;
     };
     const makeFailedPods = (count: number) =>
@@ -158,7 +158,7 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
     makePod('Failed', 'z', withIndex(1)),
   ];
   const plan = (action: string, seconds: number) => {
-    const testJob = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
+    const testJob = makeJob({ ...indexedSpec, completions: 2, backoffLimitPerIndex: 2, ...policyForUnreadyPods(action) });
     const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
     const { podsToCreate, requeueAfterMs } = planPods(
       testJob,
@@ -182,12 +182,12 @@ t.test(
   async (t) => {
     for (const [spec, index] of [
       [{}, 1],
-      [indexed, 0],
-      [indexed, 3],
+      [indexedSpec, 0],
+      [indexedSpec, 3],
     ] as const) {
       const scene = new Scene(
         jobController,
-        job(spec),
+        makeJob(spec),
         makePod('Ready', 'kept', withIndex(0)),
         makePod('Running', 'x', withIndex(index)),
       );
@@ -198,12 +198,12 @@ t.test(
 );
 
 t.test('a job is Failed only after its last pod has terminated', async (t) => {
-  const late = job({ activeDeadlineSeconds: 1 });
+  const expiredJob = makeJob({ activeDeadlineSeconds: 1 });
   for (const [state, terminating] of [
     ['Running', 1],
     ['Failed', 0],
   ] as const) {
-    const scene = new Scene(jobController, late, makePod(state, 'x', { finalizers: [], ...deletionMetadata }));
+    const scene = new Scene(jobController, expiredJob, makePod(state, 'x', { finalizers: [], ...deletionMetadata }));
     t.strictSame(await scene.run(), []);
     t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
     t.equal(scene.events.length, 1 - terminating);
@@ -211,19 +211,19 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
 });
 
 t.test("a Job is not reconciled while the cache lacks the controller's last status update", async (t) => {
-  const scene = new Scene(jobController, job(), makePod('Succeeded'));
+  const scene = new Scene(jobController, makeJob(), makePod('Succeeded'));
   t.strictSame([await scene.run(), await scene.remove(makePod('Succeeded')).run()], [['PATCH pods/x'], []]);
 });
 
 t.test('the finalizer is removed from pods that no running job will count', async (t) => {
-  const finishedJob = job({}, { conditions: [{ type: 'Complete', status: 'True' }] });
-  const owners = {
+  const finishedJob = makeJob({}, { conditions: [{ type: 'Complete', status: 'True' }] });
+  const ownersByPodName = {
     own: ownedBy(finishedJob),
     orphan: { ownerReferences: [] },
     earlier: ownedBy(finishedJob, { uid: 'old' }),
     foreign: ownedBy(baseObject('ReplicaSet', 'r')),
   };
-  const pods = Object.entries(owners).map(([name, metadata]) => makePod('Running', name, metadata));
+  const pods = Object.entries(ownersByPodName).map(([name, metadata]) => makePod('Running', name, metadata));
   const scene = new Scene(
     jobController,
     finishedJob,
@@ -244,7 +244,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
     containers: [{ name: 'a', env: [indexVariable, otherVariable] }],
     initContainers: [{ name: 'b', env: [otherVariable] }],
   };
-  const testJob = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
+  const testJob = makeJob({ template: { metadata: makePod('Pending').metadata, spec }, ...indexedSpec });
   const [createdPod] =
     planPods(testJob, { active: [], terminating: [] }, countPods(testJob, []), { nowMs: 0, backoffEndMs: 0 })
       .podsToCreate ?? [];
@@ -256,7 +256,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
 });
 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {
-  const scene = new Scene(jobController, job());
+  const scene = new Scene(jobController, makeJob());
   await scene.run();
   const createdPod = scene.written('POST pods');
   t.strictSame(
@@ -266,7 +266,7 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [testJob, failedPod] = [job({ backoffLimitPerIndex: 1, ...indexed }), makePod('Failed', 'x', withIndex(0))];
+  const [testJob, failedPod] = [makeJob({ backoffLimitPerIndex: 1, ...indexedSpec }), makePod('Failed', 'x', withIndex(0))];
   t.strictSame(countPods(testJob, [failedPod]).release, []);
   t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', withIndex(0))]).release, [failedPod]);
 });

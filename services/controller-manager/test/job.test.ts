@@ -2,11 +2,11 @@ import { type Event, eventKind, type Job, type Pod, podKind } from '@kubelab/api
 import t from 'tap';
 import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
 import { formatIndexes, parseIndexes } from '../src/controllers/jobs/job-indexes.js';
-import { judgeFailure, meetsSuccessPolicy } from '../src/controllers/jobs/job-policy.js';
+import { matchFailurePolicy, matchSuccessPolicy } from '../src/controllers/jobs/job-policy.js';
 import { jobKind } from '../src/kinds.js';
 import { type PodBehavior, TestCluster } from './harness.js';
 
-const job = (spec: object = {}, restartPolicy = 'Never'): Job => ({
+const makeJob = (spec: object = {}, restartPolicy = 'Never'): Job => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name: 'work', namespace: 'default' },
@@ -28,7 +28,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (
 const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const findTrueCondition = async (cluster: TestCluster, type: string) =>
   (await status(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
-const index = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
+const completionIndexOf = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
 const countCreatedPods = (cluster: TestCluster) =>
   new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
 
@@ -36,7 +36,7 @@ t.test(
   'a Job runs at most `parallelism` pods at a time, until `completions` pods have succeeded',
   async (t) => {
     const cluster = await startCluster(t);
-    await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
+    await cluster.create(jobKind, makeJob({ parallelism: 2, completions: 5 }));
     let maxActive = 0;
     await cluster.waitUntil('complete', async () => {
       const activeCount = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
@@ -76,7 +76,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
       return 'not now';
     },
   });
-  await cluster.create(jobKind, job());
+  await cluster.create(jobKind, makeJob());
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   await cluster.advance(5_000);
   t.equal(rejectedCount, 2);
@@ -86,7 +86,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
 
 t.test('without completions, the first success completes the job', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(0, 1_000));
-  await cluster.create(jobKind, job({ parallelism: 3 }));
+  await cluster.create(jobKind, makeJob({ parallelism: 3 }));
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   t.equal(countCreatedPods(cluster), 3, 'no pod was recreated');
   t.equal((await status(cluster))?.succeeded, 3);
@@ -94,7 +94,7 @@ t.test('without completions, the first success completes the job', async (t) => 
 
 t.test('failed pods are replaced with growing delays, up to backoffLimit', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(1, 1_000));
-  await cluster.create(jobKind, job({ backoffLimit: 2 }));
+  await cluster.create(jobKind, makeJob({ backoffLimit: 2 }));
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.match(await findTrueCondition(cluster, 'Failed'), {
     reason: 'BackoffLimitExceeded',
@@ -114,12 +114,12 @@ t.test(
   "an Indexed Job completes each index, and exposes it in the pod's name, hostname, label and env",
   async (t) => {
     const cluster = await startCluster(t, (pod) =>
-      exitsWith(index(pod) === 1 && countCreatedPods(cluster) <= 3 ? 1 : 0, 1_000),
+      exitsWith(completionIndexOf(pod) === 1 && countCreatedPods(cluster) <= 3 ? 1 : 0, 1_000),
     );
-    await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
+    await cluster.create(jobKind, makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
     await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
     t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
-    const firstPod = (await cluster.listPods()).find((pod) => index(pod) === 0);
+    const firstPod = (await cluster.listPods()).find((pod) => completionIndexOf(pod) === 0);
     t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
     t.equal(firstPod?.spec?.hostname, 'work-0');
     t.match(firstPod?.spec?.containers[0]?.env, [{ name: 'JOB_COMPLETION_INDEX' }]);
@@ -128,10 +128,10 @@ t.test(
 );
 
 t.test('backoffLimitPerIndex: an index that fails permanently does not affect the others', async (t) => {
-  const cluster = await startCluster(t, (pod) => exitsWith(index(pod) === 1 ? 1 : 0, 1_000));
+  const cluster = await startCluster(t, (pod) => exitsWith(completionIndexOf(pod) === 1 ? 1 : 0, 1_000));
   await cluster.create(
     jobKind,
-    job({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
+    makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
   );
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.match(await status(cluster), { completedIndexes: '0,2', failedIndexes: '1', failed: 2, succeeded: 2 });
@@ -141,7 +141,7 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
 t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(42, 1_000));
   const rules = [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }];
-  await cluster.create(jobKind, job({ backoffLimit: 6, podFailurePolicy: { rules } }));
+  await cluster.create(jobKind, makeJob({ backoffLimit: 6, podFailurePolicy: { rules } }));
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.equal(countCreatedPods(cluster), 1);
   t.match(await findTrueCondition(cluster, 'Failed'), {
@@ -155,7 +155,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   let attemptCount = 0;
   const cluster = await startCluster(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: attemptCount > 2 ? 0 : 7 }));
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
-  await cluster.create(jobKind, job({ backoffLimit: 0, podFailurePolicy: { rules } }));
+  await cluster.create(jobKind, makeJob({ backoffLimit: 0, podFailurePolicy: { rules } }));
   await cluster.waitUntil('complete', async () => {
     attemptCount = countCreatedPods(cluster);
     return (await findTrueCondition(cluster, 'Complete')) !== undefined;
@@ -164,11 +164,11 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
 });
 
 t.test('successPolicy: enough successful indexes complete the job and stop the other pods', async (t) => {
-  const cluster = await startCluster(t, (pod) => (index(pod) === 0 ? exitsWith(0, 1_000) : { readyAfterMs: 100 }));
+  const cluster = await startCluster(t, (pod) => (completionIndexOf(pod) === 0 ? exitsWith(0, 1_000) : { readyAfterMs: 100 }));
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   await cluster.create(
     jobKind,
-    job({ completionMode: 'Indexed', completions: 3, parallelism: 3, successPolicy }),
+    makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3, successPolicy }),
   );
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   t.match(await findTrueCondition(cluster, 'Complete'), {
@@ -181,7 +181,7 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
 
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(0, 5_000));
-  await cluster.create(jobKind, job({ parallelism: 2, completions: 2 }));
+  await cluster.create(jobKind, makeJob({ parallelism: 2, completions: 2 }));
   await cluster.waitUntil('2 active', async () => (await status(cluster))?.active === 2);
   const { startTime = '' } = (await status(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
@@ -203,7 +203,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
 
 t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100 }));
-  await cluster.create(jobKind, job({ activeDeadlineSeconds: 30 }));
+  await cluster.create(jobKind, makeJob({ activeDeadlineSeconds: 30 }));
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.match(await findTrueCondition(cluster, 'Failed'), {
     reason: 'DeadlineExceeded',
@@ -216,7 +216,7 @@ t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
 
 t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
-  await cluster.create(jobKind, job({ podReplacementPolicy: 'Failed' }));
+  await cluster.create(jobKind, makeJob({ podReplacementPolicy: 'Failed' }));
   await cluster.waitUntil('1 active', async () => (await status(cluster))?.ready === 1);
   const [firstPod] = await cluster.listPods();
   await cluster.delete(podKind, firstPod?.metadata.name ?? '');
@@ -228,7 +228,7 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
 
 t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
+  await cluster.create(jobKind, makeJob({ ttlSecondsAfterFinished: 30 }));
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   await cluster.advance(25_000);
   t.ok(await cluster.find(jobKind, 'work'));
@@ -236,7 +236,7 @@ t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere 
     'gone',
     async () => (await cluster.list(jobKind)).length + (await cluster.listPods()).length === 0,
   );
-  await cluster.create(jobKind, job({ managedBy: 'example.com/other' }));
+  await cluster.create(jobKind, makeJob({ managedBy: 'example.com/other' }));
   await cluster.advance(5_000);
   t.equal((await cluster.listPods()).length, 0);
 });
@@ -248,15 +248,15 @@ t.test('a crash between the two steps of counting pods loses none and counts non
     metadata: { name: uid, uid, ...(tracked ? { finalizers: [trackingFinalizer] } : {}) },
     status: { phase },
   });
-  const noted = countPods(job(), [pod('a', 'Succeeded', true), pod('b', 'Failed', true)]);
-  t.match(noted.status.uncountedTerminatedPods, { succeeded: ['a'], failed: ['b'] });
-  t.equal(noted.release.length, 2);
-  const repeatedCount = countPods({ ...job(), status: noted.status }, [
+  const firstCount = countPods(makeJob(), [pod('a', 'Succeeded', true), pod('b', 'Failed', true)]);
+  t.match(firstCount.status.uncountedTerminatedPods, { succeeded: ['a'], failed: ['b'] });
+  t.equal(firstCount.release.length, 2);
+  const repeatedCount = countPods({ ...makeJob(), status: firstCount.status }, [
     pod('a', 'Succeeded', true),
     pod('b', 'Failed', true),
   ]);
-  t.strictSame(repeatedCount.status, noted.status, 'counting again does not add the pods twice');
-  const finalCount = countPods({ ...job(), status: repeatedCount.status }, [pod('a', 'Succeeded', false)]);
+  t.strictSame(repeatedCount.status, firstCount.status, 'counting again does not add the pods twice');
+  const finalCount = countPods({ ...makeJob(), status: repeatedCount.status }, [pod('a', 'Succeeded', false)]);
   t.match(finalCount.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
   t.strictSame(finalCount.status.uncountedTerminatedPods?.succeeded, []);
 });
@@ -269,9 +269,9 @@ t.test('index lists are parsed and formatted, and success and failure policies a
     completions: 10,
     successPolicy: { rules: [{ succeededIndexes: '0-2', succeededCount: 2 }, { succeededCount: 5 }] },
   };
-  t.equal(meetsSuccessPolicy(spec, new Set([0, 7])), undefined);
-  t.equal(meetsSuccessPolicy(spec, new Set([0, 2])), 'Matched rules at index 0');
-  t.equal(meetsSuccessPolicy(spec, new Set([5, 6, 7, 8, 9])), 'Matched rules at index 1');
+  t.equal(matchSuccessPolicy(spec, new Set([0, 7])), undefined);
+  t.equal(matchSuccessPolicy(spec, new Set([0, 2])), 'Matched rules at index 0');
+  t.equal(matchSuccessPolicy(spec, new Set([5, 6, 7, 8, 9])), 'Matched rules at index 1');
   const disruptedPod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -279,20 +279,20 @@ t.test('index lists are parsed and formatted, and success and failure policies a
     status: { phase: 'Failed', conditions: [{ type: 'DisruptionTarget', status: 'True' }] },
   };
   const rules = [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }];
-  t.equal(judgeFailure(job({ podFailurePolicy: { rules } }), disruptedPod).action, 'Ignore');
+  t.equal(matchFailurePolicy(makeJob({ podFailurePolicy: { rules } }), disruptedPod).action, 'Ignore');
 });
 
 t.test('the generateName of an indexed pod ends with its index, also for a long name', async (t) => {
   const cluster = await startCluster(t);
   const metadata = { name: 'a'.repeat(60), namespace: 'default' };
-  await cluster.create(jobKind, { ...job({ completionMode: 'Indexed', completions: 1 }), metadata });
+  await cluster.create(jobKind, { ...makeJob({ completionMode: 'Indexed', completions: 1 }), metadata });
   await cluster.waitUntil('a pod', () => countCreatedPods(cluster) === 1);
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
 
 t.test('pods that are orphaned by the deletion of their Job lose the tracking finalizer', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100 }));
-  await cluster.create(jobKind, job());
+  await cluster.create(jobKind, makeJob());
   await cluster.advance(1_000);
   await cluster.delete(jobKind, 'work');
   await cluster.advance(1_000);
@@ -304,7 +304,7 @@ t.test('pods that are orphaned by the deletion of their Job lose the tracking fi
 
 t.test('an index keeps its number of failures although its failed pod is deleted', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(1, 500));
-  await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
+  await cluster.create(jobKind, makeJob({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
   await cluster.advance(2_000);
   await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');
   await cluster.advance(15_000);

@@ -1,7 +1,7 @@
 // Tests the controllers that let a real kubelet join the cluster with kubeadm: pod CIDR allocation, bootstrap
 // token signing and heartbeats.
 
-import { type ConfigMap, configMapKind, joinConfig, type Node, nodeKind, secretKind } from '@kubelab/api';
+import { type ConfigMap, configMapKind, joinConfigMap, type Node, nodeKind, secretKind } from '@kubelab/api';
 import t from 'tap';
 import { NodeHeartbeats } from '../src/controllers/nodes/node-heartbeats.js';
 import { findFreePodCidr } from '../src/controllers/nodes/node-ipam.js';
@@ -27,7 +27,7 @@ t.test("nodes get pod CIDRs once a range is configured, and a deleted node's CID
   await cluster.advance(1_000);
   t.strictSame(await listPodCidrs(), ['', '']);
   const data = { podRange: '10.64.128.0/23' };
-  await cluster.create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata: joinConfig, data });
+  await cluster.create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata: joinConfigMap, data });
   await cluster.advance(1_000);
   await cluster.addNode('c');
   await cluster.advance(1_000);
@@ -73,7 +73,7 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
     throw new Error('watched');
   };
   const limits = { silenceMs: 40_000, restartMs: 5_000 };
-  const heartbeats = new NodeHeartbeats({ world, watchProcess }, { limits, lookEveryMs: 1_000 });
+  const heartbeats = new NodeHeartbeats({ world, watchProcess }, { limits, checkIntervalMs: 1_000 });
   const makeNode = (kubeletVersion: string): Node =>
     JSON.parse(
       JSON.stringify({
@@ -85,6 +85,6 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
         },
       }),
     );
-  t.equal(heartbeats.lossOf(makeNode('v1.34.3')), undefined);
-  t.throws(() => heartbeats.lossOf(makeNode('v1.33.0+kubelab')), /watched/);
+  t.equal(heartbeats.lossReasonOf(makeNode('v1.34.3')), undefined);
+  t.throws(() => heartbeats.lossReasonOf(makeNode('v1.33.0+kubelab')), /watched/);
 });

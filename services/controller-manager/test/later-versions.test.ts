@@ -26,7 +26,7 @@ const workload = { selector: { matchLabels: { app: 'web' } }, template: template
 
 async function startCluster(t: Test, controllerNames: readonly string[], overrides: Partial<ClusterSetup> = {}) {
   const podBehavior = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
-  const lab = await TestCluster.start(t, {
+  const cluster = await TestCluster.start(t, {
     controllers: controllerNames,
     kubernetesVersion: newestVersion,
     podBehavior,
@@ -34,58 +34,58 @@ async function startCluster(t: Test, controllerNames: readonly string[], overrid
   });
   const create = async (kind: KindInfo, name: string, spec: object) => {
     const metadata = { name, namespace: kind.namespaced ? 'default' : undefined };
-    const createdObject = await lab.create<KubeObject>(kind, {
+    const createdObject = await cluster.create<KubeObject>(kind, {
       apiVersion: groupVersionOf(kind),
       kind: kind.kind,
       metadata,
       spec,
     });
-    await lab.advance(1_000);
+    await cluster.advance(1_000);
     return createdObject;
   };
   const statusAfter = async (ms: number, kind: KindInfo, name: string) => {
-    await lab.advance(ms);
-    return (await lab.get(kind, name)).status;
+    await cluster.advance(ms);
+    return (await cluster.get(kind, name)).status;
   };
-  return { lab, create, statusAfter };
+  return { cluster, create, statusAfter };
 }
 
 t.test('feature-gated controllers send no requests in the oldest Kubernetes version', async (t) => {
   const requestedPaths: string[] = [];
-  const later = controllers.filter(({ feature }) => feature).map(({ name }) => name);
-  const { lab } = await startCluster(t, later, {
+  const gatedControllers = controllers.filter(({ feature }) => feature).map(({ name }) => name);
+  const { cluster } = await startCluster(t, gatedControllers, {
     kubernetesVersion: undefined,
     mockResponse: ({ path }) => void requestedPaths.push(path),
   });
-  await lab.advance(1_000);
+  await cluster.advance(1_000);
   t.strictSame(requestedPaths, []);
 });
 
 t.test('workload statuses follow the rules of later Kubernetes versions', async (t) => {
-  const { lab, create, statusAfter } = await startCluster(t, ['deployment', 'replicaset', 'job', 'statefulset']);
+  const { cluster, create, statusAfter } = await startCluster(t, ['deployment', 'replicaset', 'job', 'statefulset']);
   await create(deploymentKind, 'web', { replicas: 3, ...workload });
-  await lab.patch(deploymentKind, 'web', { spec: { replicas: 1 } });
+  await cluster.patch(deploymentKind, 'web', { spec: { replicas: 1 } });
   t.has(await statusAfter(1_000, deploymentKind, 'web'), { replicas: 1, terminatingReplicas: 2 });
   t.hasStrict(await statusAfter(6_000, deploymentKind, 'web'), { terminatingReplicas: 0 });
 
   await create(kinds.jobKind, 'job', { template: template({}, { restartPolicy: 'Never' }) });
   for (const suspend of [true, false]) {
-    await lab.patch(kinds.jobKind, 'job', { spec: { suspend } });
-    await lab.advance(7_000);
-    t.equal((await lab.get<Job>(kinds.jobKind, 'job')).status?.startTime === undefined, suspend);
+    await cluster.patch(kinds.jobKind, 'job', { spec: { suspend } });
+    await cluster.advance(7_000);
+    t.equal((await cluster.get<Job>(kinds.jobKind, 'job')).status?.startTime === undefined, suspend);
   }
 
   await create(kinds.statefulSetKind, 'db', { updateStrategy: { type: 'OnDelete' }, ...workload });
-  await lab.patch(kinds.statefulSetKind, 'db', { spec: { template: { metadata: { labels: { a: 'b' } } } } });
-  await lab.delete(podKind, 'db-0');
-  await lab.advance(7_000);
-  const { status } = await lab.get<StatefulSet>(kinds.statefulSetKind, 'db');
+  await cluster.patch(kinds.statefulSetKind, 'db', { spec: { template: { metadata: { labels: { a: 'b' } } } } });
+  await cluster.delete(podKind, 'db-0');
+  await cluster.advance(7_000);
+  const { status } = await cluster.get<StatefulSet>(kinds.statefulSetKind, 'db');
   t.has(status, { currentRevision: status?.updateRevision, currentReplicas: 1 });
-  t.strictSame(lab.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('a PVC has the Unused condition while no pod references it', async (t) => {
-  const { lab, create, statusAfter } = await startCluster(t, ['persistentvolumeclaim-unused']);
+  const { cluster, create, statusAfter } = await startCluster(t, ['persistentvolumeclaim-unused']);
   const kind = kinds.persistentVolumeClaimKind;
   const unused = (status: string) => ({ conditions: [{ type: 'Unused', status }] });
   await create(kind, 'data', { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } });
@@ -96,25 +96,25 @@ t.test('a PVC has the Unused condition while no pod references it', async (t) =>
     template({}, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }).spec,
   );
   t.has(await statusAfter(1, kind, 'data'), unused('False'));
-  await lab.delete(podKind, 'db');
+  await cluster.delete(podKind, 'db');
   t.has(await statusAfter(6_000, kind, 'data'), unused('True'));
 });
 
 t.test('the CA is published as the only bundle of its signer', async (t) => {
-  const { lab, create } = await startCluster(t, ['kube-apiserver-serving-clustertrustbundle-publisher']);
-  const spec = { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: lab.options.caPem };
+  const { cluster, create } = await startCluster(t, ['kube-apiserver-serving-clustertrustbundle-publisher']);
+  const spec = { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: cluster.options.caPem };
   await create(kinds.trustBundleKind, 'kubernetes.io:kube-apiserver-serving:old', spec);
-  const [bundle, ...otherBundles] = await lab.list<ClusterTrustBundle>(kinds.trustBundleKind);
+  const [bundle, ...otherBundles] = await cluster.list<ClusterTrustBundle>(kinds.trustBundleKind);
   t.match(bundle, { metadata: { name: /:[\da-f]{24}$/ }, spec });
   t.strictSame(otherBundles, []);
-  await lab.delete(kinds.trustBundleKind, bundle?.metadata.name ?? '');
-  await lab.advance(1_000);
-  t.has(await lab.list(kinds.trustBundleKind), [{ spec }]);
+  await cluster.delete(kinds.trustBundleKind, bundle?.metadata.name ?? '');
+  await cluster.advance(1_000);
+  t.has(await cluster.list(kinds.trustBundleKind), [{ spec }]);
 });
 
 t.test('a migration rewrites old objects, and prunes storedVersions only if it succeeds', async (t) => {
   let rejectionMessage: string | undefined = 'locked';
-  const { lab, create } = await startCluster(t, ['storage-version-migrator'], {
+  const { cluster, create } = await startCluster(t, ['storage-version-migrator'], {
     refuse: ({ method }) => (method === 'PATCH' ? rejectionMessage : undefined),
   });
   const schema = { openAPIV3Schema: { type: 'object' } };
@@ -122,16 +122,16 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
     ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === stored, schema }));
   const [group, name, names] = ['example.com', 'toys.example.com', { plural: 'toys', kind: 'Toy' }];
   await create(crdKind, name, { group, names, scope: 'Namespaced', versions: versions('v1') });
-  const getCrd = () => lab.get<CustomResourceDefinition>(crdKind, name);
+  const getCrd = () => cluster.get<CustomResourceDefinition>(crdKind, name);
   const toys = kindOfCrd(await getCrd());
   if (toys === undefined) throw new Error('the definition is not established');
   const oldObject = await create(toys, 'old', {});
-  await lab.patch(crdKind, name, { spec: { versions: versions('v2') } });
+  await cluster.patch(crdKind, name, { spec: { versions: versions('v2') } });
   const newObject = await create(toys, 'fresh', {});
   const migrate = async (migration: string, resource = 'toys') => {
     await create(kinds.migrationKind, migration, { resource: { group, resource } });
-    await lab.advance(62_000);
-    const { status } = await lab.get<StorageVersionMigration>(kinds.migrationKind, migration);
+    await cluster.advance(62_000);
+    const { status } = await cluster.get<StorageVersionMigration>(kinds.migrationKind, migration);
     const trueConditions = status?.conditions
       ?.filter((condition) => condition.status === 'True')
       .map(({ type }) => type);
@@ -141,12 +141,12 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   t.equal(await migrate('refused'), 'Failed v1,v2');
   rejectionMessage = undefined;
   t.equal(await migrate('again'), 'Succeeded v2');
-  t.not((await lab.get(toys, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
-  t.equal((await lab.get(toys, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
+  t.not((await cluster.get(toys, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
+  t.equal((await cluster.get(toys, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
 });
 
 t.test('a taint of a device evicts its pod when the toleration expires', async (t) => {
-  const { lab, create, statusAfter } = await startCluster(t, ['device-taint-eviction']);
+  const { cluster, create, statusAfter } = await startCluster(t, ['device-taint-eviction']);
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const claim = await create(kinds.resourceClaimKind, 'gpu', { devices: { requests } });
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'gpu' }];
@@ -154,7 +154,7 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 10 }];
   const results = [{ request: 'gpu', driver: 'example.com', pool: 'a', device: 'gpu-0', tolerations }];
   const status = { allocation: { devices: { results } }, reservedFor: [{ resource: 'pods', name, uid }] };
-  await lab.runUntilDone(() => lab.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }));
+  await cluster.runUntilDone(() => cluster.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }));
   const taint = (rule: string, effect: string, pool: string) =>
     create(kinds.taintRuleKind, rule, { deviceSelector: { pool }, taint: { key: 'hot', effect } });
   await taint('elsewhere', 'NoExecute', 'b');
@@ -165,7 +165,7 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   await taint('hot', 'NoExecute', 'a');
   t.has(await statusAfter(7_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'True' }] });
   t.has(await statusAfter(3_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'False' }] });
-  t.match((await lab.listPods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });
+  t.match((await cluster.listPods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });
 });
 
 t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {

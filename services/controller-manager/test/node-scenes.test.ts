@@ -6,7 +6,7 @@ import type { WatchProcess } from '@kubelab/client';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
-import { NodeHeartbeats, nodeLimits } from '../src/controllers/nodes/node-heartbeats.js';
+import { NodeHeartbeats, resolveNodeTimeouts } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
 import { taintsFor } from '../src/controllers/nodes/node-taints.js';
 import { atSecond, baseObject, podInState, Scene } from './scene.js';
@@ -131,22 +131,22 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
       close: () => state.exitCallbacksByPort.delete(port),
     };
   };
-  const limits = nodeLimits({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
+  const limits = resolveNodeTimeouts({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
   const silence = new NodeHeartbeats(
     { world, watchProcess },
-    { limits, lookEveryMs: 1_000, onKubeletExit: (name) => state.reported.add(name) },
+    { limits, checkIntervalMs: 1_000, onKubeletExit: (name) => state.reported.add(name) },
   );
   /** Returns why a node with this kubelet port is lost, or undefined. */
-  const look = (name: string, Port: number, type = 'InternalIP') =>
-    silence.lossOf({
+  const checkNode = (name: string, Port: number, type = 'InternalIP') =>
+    silence.lossReasonOf({
       ...baseObject('Node', name),
       status: { addresses: [{ type, address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port } } },
     });
-  return { state, silence, look };
+  return { state, silence, checkNode };
 }
 
 t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never responded', async (t) => {
-  const { state, silence, look } = setUpHeartbeats();
+  const { state, silence, checkNode } = setUpHeartbeats();
   // `expected` joins the loss reasons of the nodes a and b with a comma. A node that is not lost has an empty
   // reason.
   for (const [nowMs, expected] of [
@@ -156,12 +156,12 @@ t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never
     [22_001, 'ended,ended'],
   ] as const) {
     state.nowMs = nowMs;
-    t.equal([look('a', 1), look('b', 2)].join(), expected);
+    t.equal([checkNode('a', 1), checkNode('b', 2)].join(), expected);
   }
-  silence.noteHeartbeat('a');
+  silence.recordHeartbeat('a');
   silence.forget('b');
-  t.strictSame([look('a', 1), look('b', 2)], [undefined, undefined]);
-  t.strictSame(nodeLimits({ nodeMonitorGraceMs: 8_000, caPem: '', localVolumeDir: '' }), {
+  t.strictSame([checkNode('a', 1), checkNode('b', 2)], [undefined, undefined]);
+  t.strictSame(resolveNodeTimeouts({ nodeMonitorGraceMs: 8_000, caPem: '', localVolumeDir: '' }), {
     silenceMs: 20_000,
     restartMs: 8_000,
   });
@@ -173,31 +173,31 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
     [2_300, false, undefined],
     [7_001, true, undefined],
   ] as const) {
-    const { state, silence, look } = setUpHeartbeats({ isPortClosed });
-    look('a', 1);
+    const { state, silence, checkNode } = setUpHeartbeats({ isPortClosed });
+    checkNode('a', 1);
     state.nowMs = arrivalMs;
-    silence.noteHeartbeat('a');
+    silence.recordHeartbeat('a');
     await new Promise(setImmediate);
     state.nowMs = 7_001;
-    t.equal(look('a', 1), expected);
+    t.equal(checkNode('a', 1), expected);
   }
 });
 
 t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
-  const { state, silence, look } = setUpHeartbeats();
+  const { state, silence, checkNode } = setUpHeartbeats();
   const ports = () => [...state.exitCallbacksByPort.keys()];
-  for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) look(name, port);
-  look('f', 9, 'Hostname');
+  for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) checkNode(name, port);
+  checkNode('f', 9, 'Hostname');
   for (const simulateExit of state.exitCallbacksByPort.values()) simulateExit();
   t.strictSame([...state.reported], ['a', 'b']);
   silence.forget('a');
-  look('b', 1);
+  checkNode('b', 1);
   t.strictSame(ports(), [1, 2]);
-  look('b', 3);
+  checkNode('b', 3);
   t.strictSame(ports(), [2, 3]);
-  for (let port = 10; port < 300; port += 1) look(`n${port}`, port);
+  for (let port = 10; port < 300; port += 1) checkNode(`n${port}`, port);
   t.equal(ports().length, 256);
   silence.stop();
-  look('a', 1);
+  checkNode('a', 1);
   t.strictSame(ports(), []);
 });

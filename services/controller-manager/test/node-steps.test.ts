@@ -15,7 +15,7 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     keepsJournal: true,
   });
   const recorder = new NodeIncidentRecorder(tracer, { restartMs: 5_000, silenceMs: 40_000 });
-  for (const node of ['a', 'b', 'c']) recorder.lost(node, 'ended', {});
+  for (const node of ['a', 'b', 'c']) recorder.recordLoss(node, 'ended', {});
   const podOn = (nodeName: string, tolerationSeconds: number): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',

@@ -9,7 +9,7 @@ import { TestCluster } from './harness.js';
 
 const heartbeatIntervalMs = 5_000;
 /** Simulates kubelet heartbeats: periodically renews the Lease of each node in `liveNodes`. */
-function keepAlive(cluster: TestCluster, liveNodes: Set<string>): void {
+function startHeartbeats(cluster: TestCluster, liveNodes: Set<string>): void {
   const nodesWithLease = new Set<string>();
   const renewLease = async (name: string) => {
     const leases = cluster.client.for<Lease>(leaseKind);
@@ -53,7 +53,7 @@ t.test(
       podBehavior: () => ({ readyAfterMs: 200 }),
     });
     const liveNodes = new Set(nodes);
-    keepAlive(cluster, liveNodes);
+    startHeartbeats(cluster, liveNodes);
     await cluster.create(
       podKind,
       makePod('patient', 'node-1', [
@@ -239,12 +239,12 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
     nodes: ['node-1', 'node-2'],
   });
   const liveNodes = new Set(['node-1', 'node-2']);
-  keepAlive(cluster, liveNodes);
+  startHeartbeats(cluster, liveNodes);
   await cluster.create(podKind, makePod('db-0', 'node-1'));
   await cluster.create(podKind, makePod('stays', 'node-1', [{ operator: 'Exists' }]));
   await cluster.advance(20_000);
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name);
-  const outOfService = {
+  const outOfServiceTaint = {
     key: 'node.kubernetes.io/out-of-service',
     value: 'nodeshutdown',
     effect: 'NoExecute',
@@ -254,7 +254,7 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   await cluster.advance(100_000);
   t.strictSame(await listPodNames(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
   const existingTaints = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
-  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...existingTaints, outOfService] } });
+  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...existingTaints, outOfServiceTaint] } });
   await cluster.waitUntil('db-0 is gone', async () => !(await listPodNames()).includes('db-0'), 5_000);
   t.strictSame(await listPodNames(), ['stays']);
   await cluster.delete(nodeKind, 'node-1');

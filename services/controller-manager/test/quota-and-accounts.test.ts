@@ -47,16 +47,16 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
     spec: { hard },
   });
   const used = async () => (await cluster.get<ResourceQuota>(quotaKind(), 'team')).status?.used;
-  const isUsed = (pods: string, cpu: string) => async () => {
-    const now = await used();
-    return now?.pods === pods && now['requests.cpu'] === cpu;
+  const hasUsage = (pods: string, cpu: string) => async () => {
+    const usage = await used();
+    return usage?.pods === pods && usage['requests.cpu'] === cpu;
   };
-  await cluster.waitUntil('counted', isUsed('3', '1750m'), 10_000);
+  await cluster.waitUntil('counted', hasUsage('3', '1750m'), 10_000);
   await t.rejects(cluster.create(podKind, makePod('more', '100m')), /exceeded quota: team, requested: pods=1/);
   await cluster.delete(podKind, 'goes');
-  await cluster.waitUntil('given back', isUsed('2', '750m'), 10_000);
+  await cluster.waitUntil('given back', hasUsage('2', '750m'), 10_000);
   await cluster.create(podKind, makePod('more', '100m'));
-  await cluster.waitUntil('ended', isUsed('2', '600m'), 120_000);
+  await cluster.waitUntil('ended', hasUsage('2', '600m'), 120_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -92,9 +92,9 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
     ...overrides,
     metadata: { name, labels: { part: name } },
   });
-  const matchLabels = (part: string) => ({ matchLabels: { part } });
+  const selectorFor = (part: string) => ({ matchLabels: { part } });
   await cluster.create(clusterRoleKind, role('cats', { rules: [rule('cats')] }));
-  const aggregationRule = { clusterRoleSelectors: [matchLabels('cats'), matchLabels('dogs')] };
+  const aggregationRule = { clusterRoleSelectors: [selectorFor('cats'), selectorFor('dogs')] };
   await cluster.create(clusterRoleKind, role('pets', { aggregationRule, rules: [] }));
   const readAggregatedResources = async () =>
     (await cluster.get<ClusterRole>(clusterRoleKind, 'pets')).rules

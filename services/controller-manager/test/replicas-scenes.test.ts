@@ -11,7 +11,7 @@ import {
   baseObject,
   labels,
   type Metadata,
-  ofRevision,
+  revisionLabels,
   ownedBy,
   podInState,
   revisionsOf,
@@ -25,15 +25,15 @@ for (const [kind, controller, availableField] of [
   ['DaemonSet', daemonSetController, 'numberAvailable'],
   ['Job', jobController, undefined],
 ] as const) {
-  const ownerWith = (metadata: Metadata = {}) => ({
+  const makeOwner = (metadata: Metadata = {}) => ({
     ...baseObject(kind, 'web', metadata),
     spec: { minReadySeconds: 5, ...workload },
   });
-  const owner = ownerWith();
+  const owner = makeOwner();
   const createScene = (initialOwner = owner) =>
     new Scene(controller, initialOwner, baseObject('Node', 'a'), ...revisionsOf(owner, 'new'));
   const makePod = (name: string, node = 'a') =>
-    podInState('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
+    podInState('Ready', name, { ...ownedBy(owner), ...revisionLabels('new') }, node);
 
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
     const scene = createScene();
@@ -61,7 +61,7 @@ for (const [kind, controller, availableField] of [
   });
 
   t.test(`${kind}: no pod is created while the owner is being deleted`, async (t) => {
-    t.strictSame(await createScene(ownerWith(deletionMetadata)).run(), []);
+    t.strictSame(await createScene(makeOwner(deletionMetadata)).run(), []);
   });
 
   if (availableField !== undefined)

@@ -155,7 +155,7 @@ export function podInState(state: string, name: string, metadata: Metadata = {},
   };
 }
 
-export const ofRevision = (hash: string) => ({ labels: { 'controller-revision-hash': hash, ...labels } });
+export const revisionLabels = (hash: string) => ({ labels: { 'controller-revision-hash': hash, ...labels } });
 
 /**
  * Builds one ControllerRevision per image, oldest first. The image also serves as the revision's name and

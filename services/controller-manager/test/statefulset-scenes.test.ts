@@ -4,7 +4,7 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deletionMetadata, baseObject, ofRevision, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
+import { deletionMetadata, baseObject, revisionLabels, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = baseObject('StatefulSet', 'web');
@@ -19,7 +19,7 @@ function sceneOf(spec: Spec, podStates: string): Scene {
   const pods = podStates.split(' ').flatMap((word, ordinal) => {
     const [state = '', revision = 'new'] = word.split(':');
     const name = `web-${ordinal}`;
-    const labels = { 'statefulset.kubernetes.io/pod-name': name, ...ofRevision(revision).labels };
+    const labels = { 'statefulset.kubernetes.io/pod-name': name, ...revisionLabels(revision).labels };
     const metadata = { labels, ...ownedBy(owner) };
     if (state === 'Terminating') return podInState('Ready', name, { ...deletionMetadata, ...metadata });
     return state === '-' ? [] : podInState(state, name, metadata);
@@ -62,7 +62,7 @@ t.test('a pod below the partition is recreated with the old template', async (t)
     const scene = sceneOf({ replicas: 2, ...spec }, '- Ready:old');
     await scene.run();
     t.hasStrict(scene.written('POST pods'), {
-      metadata: ofRevision(image),
+      metadata: revisionLabels(image),
       spec: { containers: [{ image }] },
     });
   }
@@ -83,7 +83,7 @@ t.test('the update becomes the current revision when all pods have it and are re
 t.test('missing pod-name and pod-index labels are restored', async (t) => {
   const scene = sceneOf({}, 'Ready');
   await scene.run();
-  await scene.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...ofRevision('new') })).run();
+  await scene.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).run();
   t.strictSame(scene.written('PATCH pods/web-0')?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'web-0',
     'apps.kubernetes.io/pod-index': '0',

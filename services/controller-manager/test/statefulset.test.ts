@@ -6,7 +6,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import t from 'tap';
-import { layOut, planStatefulSet } from '../src/controllers/workloads/statefulset-plan.js';
+import { assignSlots, planStatefulSet } from '../src/controllers/workloads/statefulset-plan.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../src/kinds.js';
 import { type PodBehavior, TestCluster, template } from './harness.js';
 
@@ -29,7 +29,7 @@ const claimTemplate = {
   metadata: { name: 'data' },
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
 };
-const image = (pod: Pod) => pod.spec?.containers[0]?.image;
+const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
@@ -94,8 +94,8 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const originalPod = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
   await cluster.waitUntil('another db-0', async () => {
-    const now = (await cluster.listPods())[0];
-    return now?.metadata.uid !== originalPod.metadata.uid && now?.metadata.name === 'db-0';
+    const currentPod = (await cluster.listPods())[0];
+    return currentPod?.metadata.uid !== originalPod.metadata.uid && currentPod?.metadata.name === 'db-0';
   });
   t.match(await cluster.events('SuccessfulDelete'), [
     'SuccessfulDelete: delete Pod db-0 in StatefulSet db successful',
@@ -112,20 +112,20 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.waitUntil('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
   await cluster.advance(20_000);
-  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:2']);
   const partitionedStatus = await status(cluster);
   t.not(partitionedStatus?.currentRevision, partitionedStatus?.updateRevision);
   // A deleted pod below the partition is recreated with its old revision.
   await cluster.delete(podKind, 'db-0');
   await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
-  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:2']);
   await cluster.patch(statefulSetKind, 'db', {
     spec: { updateStrategy: { rollingUpdate: { partition: 0 } } },
   });
   await cluster.waitUntil('all new', async () => (await status(cluster))?.updatedReplicas === 3);
   await cluster.waitUntil('the update is current', async () => {
-    const now = await status(cluster);
-    return now?.currentRevision === now?.updateRevision;
+    const currentStatus = await status(cluster);
+    return currentStatus?.currentRevision === currentStatus?.updateRevision;
   });
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
   t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
@@ -150,7 +150,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
     await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
     await cluster.advance(30_000);
-    t.strictSame((await cluster.listPods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
+    t.strictSame((await cluster.listPods()).map(imageOf), images, `partition ${partition} from ${ordinals.start}`);
     const deletionCount = (await cluster.events('SuccessfulDelete')).length;
     t.equal(deletionCount, images.filter((name) => name === 'node:2').length, 'each pod is deleted once');
   }
@@ -163,10 +163,10 @@ t.test('returning to an old template reuses its revision with a new number', asy
   for (const name of ['node:2', 'node:3', 'node:4', 'node:3']) {
     await cluster.patch(statefulSetKind, 'db', withImage(name));
     await cluster.waitUntil(`${name} runs`, async () => {
-      const now = await status(cluster);
+      const currentStatus = await status(cluster);
       return (
-        image((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
-        now?.currentRevision === now?.updateRevision
+        imageOf((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
+        currentStatus?.currentRevision === currentStatus?.updateRevision
       );
     });
   }
@@ -180,12 +180,12 @@ t.test('returning to an old template reuses its revision with a new number', asy
 });
 
 t.test('a rolling update stops at a pod that does not become ready', async (t) => {
-  const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
+  const cluster = await startCluster(t, (pod) => (imageOf(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(statefulSetKind, makeStatefulSet(3));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('bad'));
   await cluster.advance(60_000);
-  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'bad']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'bad']);
 });
 
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
@@ -194,10 +194,10 @@ t.test('OnDelete updates only pods that the user deletes', async (t) => {
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
-  t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1']);
   await cluster.delete(podKind, 'db-0');
   await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.updatedReplicas === 1);
-  t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:1']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:1']);
 });
 
 t.test('each pod gets a PVC, which is retained or deleted according to the retention policy', async (t) => {
@@ -292,7 +292,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
   });
   const steps = planStatefulSet(
     parallelSet,
-    layOut(
+    assignSlots(
       parallelSet,
       [0, 1, 2, 3].map((ordinal) => pod(ordinal, 'old')),
     ),
@@ -314,16 +314,16 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
     makeStatefulSet(1, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy }),
   );
   await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
-  const owners = async () =>
+  const getClaimOwners = async () =>
     (await cluster.get(persistentVolumeClaimKind, 'data-db-0')).metadata.ownerReferences;
-  t.match(await owners(), [{ kind: 'StatefulSet', controller: true, blockOwnerDeletion: true }]);
+  t.match(await getClaimOwners(), [{ kind: 'StatefulSet', controller: true, blockOwnerDeletion: true }]);
   const ownerReferences = [
     { apiVersion: 'example.com/v1', kind: 'Db', name: 'a', uid: 'u', controller: true },
   ];
   await cluster.patch(persistentVolumeClaimKind, 'data-db-0', { metadata: { ownerReferences } });
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 2 } });
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
-  t.strictSame(await owners(), ownerReferences);
+  t.strictSame(await getClaimOwners(), ownerReferences);
 });
 
 t.test('a rolling update without a partition replaces each pod once', async (t) => {
@@ -334,7 +334,7 @@ t.test('a rolling update without a partition replaces each pod once', async (t) 
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);
-  t.strictSame((await cluster.listPods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:2', 'node:2']);
   t.equal(new Set(cluster.podHistory.map(({ metadata }) => metadata.uid)).size, 6);
   t.equal(cluster.podHistory[0]?.metadata.generateName, 'db-');
 });

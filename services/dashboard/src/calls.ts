@@ -2,7 +2,7 @@ import { parseInstanceName } from '@kubelab/topology';
 import {
   describeMissing,
   dialWire,
-  type MayChange,
+  type MaybeLive,
   type Message,
   noBytes,
   onChange,
@@ -84,7 +84,7 @@ export interface ComponentClients {
 export function createComponentClients(
   context: WireContext,
   tls: TlsMaterial,
-  components: MayChange<Readonly<Record<string, Address>>>,
+  components: MaybeLive<Readonly<Record<string, Address>>>,
 ): ComponentClients {
   const listeners = new Set<(name: string, change: ConnectionChange) => void>();
   const notifyListeners = (name: string, change: ConnectionChange) => {
@@ -96,7 +96,7 @@ export function createComponentClients(
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
     const onRefused = (_machine: unknown, isTimeout?: boolean) => createHook(isTimeout ? 'closed' : 'refused')();
-    const hooks = { opened: createHook('opened'), onClose: createHook('closed'), onRefused };
+    const hooks = { onOpen: createHook('opened'), onClose: createHook('closed'), onRefused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
   });
@@ -198,7 +198,7 @@ function isAllowed(allowedMethods: readonly string[], method: string): boolean {
 }
 
 /** Returns whether the dashboard UI may call the method as a unary call and as a stream. */
-export function mayCall(method: string): { readonly unary: boolean; readonly stream: boolean } {
+export function allowedCallTypes(method: string): { readonly unary: boolean; readonly stream: boolean } {
   return { unary: isAllowed(unaryAllowed, method), stream: isAllowed(streamsAllowed, method) };
 }
 

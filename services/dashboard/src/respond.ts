@@ -12,13 +12,13 @@ export function isOperator(user: Identity): boolean {
   return user.organizations.includes(operatorsGroup);
 }
 
-const noHistory = () => new WireError('unavailable', 'a test cluster has no history');
+const noHistoryError = () => new WireError('unavailable', 'a test cluster has no history');
 
 interface Dependencies {
   readonly world: World;
   readonly calls: ComponentClients;
   readonly live: LiveData;
-  readonly sessions: Pick<Sessions, 'mint'>;
+  readonly sessions: Pick<Sessions, 'mintToken'>;
   /** Undefined in a test cluster, whose store has no address. */
   readonly store: Store | undefined;
   readonly isTestCluster: boolean | undefined;
@@ -41,13 +41,13 @@ export async function respond(
       operator: isOperator(user),
       isTestCluster: dependencies.isTestCluster,
     };
-  if (path === 'token') return { token: dependencies.sessions.mint(user) };
-  if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistory();
+  if (path === 'token') return { token: dependencies.sessions.mintToken(user) };
+  if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistoryError();
   if (path.startsWith('past/'))
     return dependencies.calls.queryHistory(path.slice('past/'.length), body, user);
   const query = (method: string, request: object) => dependencies.calls.queryHistory(method, request, user);
   if (path.startsWith('last-known/')) {
-    if (dependencies.isTestCluster === true) throw noHistory();
+    if (dependencies.isTestCluster === true) throw noHistoryError();
     // Import lazily: this module loads the table columns of every kind, and is needed only during an API
     // outage.
     const { handleLastKnown } = await import('./history/last-known.js');
@@ -63,7 +63,7 @@ export async function respond(
   if (path === 'traces') return listTraces({ query });
   if (path.startsWith('traces/')) return collectTrace(dependencies.calls, path.slice('traces/'.length), user);
   if (path.startsWith('history/')) {
-    if (dependencies.store === undefined) throw noHistory();
+    if (dependencies.store === undefined) throw noHistoryError();
     return handleHistory(
       { world: dependencies.world, store: dependencies.store, query },
       path.slice('history/'.length),

@@ -9,9 +9,9 @@ const revokedMax = 1_000;
 
 export interface Sessions {
   /** Creates a token with which its holder can sign in once as `identity`. */
-  mint(identity: Identity): string;
+  mintToken(identity: Identity): string;
   /** Returns whether the token is still valid. */
-  isOpen(token: string): boolean;
+  isTokenValid(token: string): boolean;
   /** Returns the token's identity and invalidates the token. */
   redeem(token: string): Identity | undefined;
   /** Creates the signed session of a client, which contains the identity and an expiry time. */
@@ -38,7 +38,7 @@ export function createSessions(
   const revoked = new Set<string>();
   const signature = (encodedPayload: string) => createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
   return {
-    mint: (identity) => {
+    mintToken: (identity) => {
       const nowMs = world.clock.nowMs();
       for (const [token, { untilMs }] of tokens) if (untilMs <= nowMs) tokens.delete(token);
       const oldest = tokens.keys().next();
@@ -47,7 +47,7 @@ export function createSessions(
       tokens.set(token, { identity, untilMs: nowMs + tokenTtlMs });
       return token;
     },
-    isOpen: (token) => (tokens.get(token)?.untilMs ?? 0) > world.clock.nowMs(),
+    isTokenValid: (token) => (tokens.get(token)?.untilMs ?? 0) > world.clock.nowMs(),
     redeem: (token) => {
       const tokenEntry = tokens.get(token);
       tokens.delete(token);
@@ -64,7 +64,7 @@ export function createSessions(
       if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revoked.has(signed))
         return undefined;
       const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
-      return identityOf(payload, world.clock.nowMs());
+      return parseUnexpiredIdentity(payload, world.clock.nowMs());
     },
     revoke: (sealed) => {
       const oldest = revoked.values().next();
@@ -74,7 +74,7 @@ export function createSessions(
   };
 }
 
-function identityOf(payload: unknown, nowMs: number): Identity | undefined {
+function parseUnexpiredIdentity(payload: unknown, nowMs: number): Identity | undefined {
   if (typeof payload !== 'object' || payload === null) return undefined;
   const {
     commonName,

@@ -1,7 +1,7 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { connectStore } from '@kubelab/store';
 import { parseInstanceName, portOf } from '@kubelab/topology';
-import { currentValueOf, mapLiveValue, type MayChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, mapLiveValue, type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
 import { createComponentClients } from './calls.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
@@ -19,8 +19,8 @@ export interface DashboardConfig extends ComponentConfig {
   /** HOST:PORT, or '' for none. */
   readonly plainListen: string;
   /** The apiservers' HTTPS addresses. */
-  readonly apiservers: MayChange<readonly Address[]>;
-  readonly components: MayChange<Readonly<Record<string, Address>>>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
+  readonly components: MaybeLive<Readonly<Record<string, Address>>>;
   /**
    * True for a cluster created by startCluster(). The dashboard then explains why some views are missing.
    * Sign-in links last as long as sessions, because no command can create a new link for such a cluster.
@@ -42,7 +42,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
   const live = createLiveData(context, calls, (name) => {
     const address = secureAddressOf(name, config);
-    if (address !== undefined) proxy.leave(address);
+    if (address !== undefined) proxy.disconnectFrom(address);
   });
   const store =
     isTestCluster === true
@@ -66,9 +66,9 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
       handle: (path, body, visitor) =>
         respond({ world, calls, live, sessions, store, isTestCluster }, path, body, visitor),
       upgrade: (url, visitor, client, refuse) => {
-        if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.joinApiHealth());
+        if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.createHealthHandler());
         if (!isOperator(visitor)) return refuse(403);
-        if (url.pathname === '/dashboard/live') return serveSocket(client, live.join());
+        if (url.pathname === '/dashboard/live') return serveSocket(client, live.createLiveHandler());
         if (url.pathname !== '/dashboard/stream') return refuse(404);
         const [name, method] = [
           url.searchParams.get('component') ?? '',
@@ -86,7 +86,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   return {
     address: server.address,
     plainPort: webServer.plainPort,
-    mintToken: sessions.mint,
+    mintToken: sessions.mintToken,
     role: () => 'serving',
     ready: () => true,
     stop: async () => {
@@ -117,8 +117,8 @@ function secureAddressOf(name: string, { components, apiservers }: DashboardConf
   if (wire === undefined || description?.kind !== 'apiserver') return undefined;
   const secure = portOf(description, 'secure');
   const ports = [wire.port + secure.offset - description.ports.wire.offset, secure.container];
-  const onHost = currentValueOf(apiservers).filter(({ host }) => host === wire.host);
-  return ports.flatMap((port) => onHost.filter((address) => address.port === port))[0];
+  const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === wire.host);
+  return ports.flatMap((port) => addressesOnHost.filter((address) => address.port === port))[0];
 }
 
 function plainAddress(text: string): Address | undefined {

@@ -97,7 +97,7 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
   const requestReceived = pauseFirst();
   const pendingResponse = sendRequest();
   await requestReceived;
-  proxy.leave(firstServer.address);
+  proxy.disconnectFrom(firstServer.address);
   await upgraded.ended;
   await t.rejects(watch.text(), 'an interrupted watch fails instead of ending normally');
   t.equal(await pendingResponse, 'second');

@@ -1,7 +1,7 @@
 // Tests how the topology diagram lays out Services, pods and connections. Nodes are columns, and each Service
 // is a row (a band).
 
-import { labelMatcher } from '@kubelab/api/label-selector';
+import { createLabelMatcher } from '@kubelab/api/label-selector';
 import { activePodCuts, type PodCut } from '@kubelab/chaos';
 import { podFlows } from '@kubelab/history/pod-flows';
 import type { Connection, Hop } from '@kubelab/telemetry/connections';
@@ -69,8 +69,8 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
     rows.map(({ headers, pods }) => `${headers.length} ${pods.length}`),
     ['2 2', '2 2', '0 2'],
   );
-  t.match(filterAndLimitRows(rows, 'App2-1'), { isCut: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
-  t.match(filterAndLimitRows(buildRows(buildApplication(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
+  t.match(filterAndLimitRows(rows, 'App2-1'), { isTruncated: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
+  t.match(filterAndLimitRows(buildRows(buildApplication(201, 0), undefined), ''), { isTruncated: true, rows: { length: 200 } });
 });
 
 t.test("every pod gets a unique position inside its node's column and its Service's row", async (t) => {
@@ -149,7 +149,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
       { ...faultRecord, id: 'f0', state: 'healed' },
     ],
     objects.pods,
-    labelMatcher,
+    createLabelMatcher,
   );
   t.strictSame(describeLinks(cuts), ['cut 0', 'busy 300', 'default/app0-2: partitioned (f1)']);
 });

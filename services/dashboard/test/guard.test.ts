@@ -1,5 +1,5 @@
 import t from 'tap';
-import { mayCall } from '../src/calls.js';
+import { allowedCallTypes } from '../src/calls.js';
 import { type RequestFacts, rejectionReason } from '../src/http/guard.js';
 
 const plain: RequestFacts = {
@@ -80,9 +80,9 @@ t.test('requests from foreign origins are refused', async (t) => {
 });
 
 t.test('the RPC allowlist permits chaos and debug methods, but not etcd or supervisor methods', async (t) => {
-  t.strictSame(mayCall('chaos.inject'), { unary: true, stream: false });
-  t.strictSame(mayCall('scenario.run'), { unary: false, stream: true });
-  t.strictSame(mayCall('debug.links.set'), { unary: true, stream: false });
+  t.strictSame(allowedCallTypes('chaos.inject'), { unary: true, stream: false });
+  t.strictSame(allowedCallTypes('scenario.run'), { unary: false, stream: true });
+  t.strictSame(allowedCallTypes('debug.links.set'), { unary: true, stream: false });
   for (const method of [
     'store.txn',
     'store.range',
@@ -92,5 +92,5 @@ t.test('the RPC allowlist permits chaos and debug methods, but not etcd or super
     'chaos',
     'debug.linksX',
   ])
-    t.strictSame(mayCall(method), { unary: false, stream: false }, method);
+    t.strictSame(allowedCallTypes(method), { unary: false, stream: false }, method);
 });

@@ -7,7 +7,7 @@ import { handleHistory, listTraces } from '../src/history/history-service.js';
 import { handleLastKnown } from '../src/history/last-known.js';
 
 const traceId = '0af7651916cd43dd8448eb211c80319c';
-const login = { group: '', resource: 'secrets', namespace: 'default', name: 'login' };
+const secretLocation = { group: '', resource: 'secrets', namespace: 'default', name: 'login' };
 
 /** Creates a single-member etcd store and a fake history service, which returns `responses[method]`. */
 function createSources(t: Test, responses: Readonly<Record<string, object>>) {
@@ -31,7 +31,7 @@ t.test('an object revision is read from etcd, or from the history service after 
   const responses = { object: {} };
   const { sources, store, put } = createSources(t, responses);
   const revision = await put({ data: { password: 'aHVudGVy' } });
-  const objectAt = (requestedRevision: unknown) => handleHistory(sources, 'object', { ...login, revision: requestedRevision });
+  const objectAt = (requestedRevision: unknown) => handleHistory(sources, 'object', { ...secretLocation, revision: requestedRevision });
   t.has(await objectAt(revision), { modRevision: revision, object: { data: { password: '(not kept)' } } });
   await store.compact(await put({}));
   await t.rejects(objectAt(revision), { code: 'failedPrecondition' });
@@ -61,7 +61,7 @@ t.test('revisions are compared using etcd, or the history service after compacti
   const { sources, store, put } = createSources(t, { differences: { differences: [] } });
   const [from, to] = [await put({}), await put({ type: 'Opaque' })];
   t.strictSame(await handleHistory(sources, 'between', { from, to }), {
-    differences: [{ ...login, type: 'updated' }],
+    differences: [{ ...secretLocation, type: 'updated' }],
   });
   await t.rejects(handleHistory(sources, 'between', { from, to: to + 100 }), { code: 'invalidArgument' });
   await store.compact(to);

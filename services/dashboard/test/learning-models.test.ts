@@ -11,7 +11,7 @@ import { describeMessage } from '../page/src/workbench/model/message-words.js';
 import {
   applyCompletion,
   commandsMax,
-  isEndless,
+  runsUntilInterrupted,
   isUnfinished,
   outputLengthMax,
   withShellEvent,
@@ -34,12 +34,12 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
     ];
     return stepRowsOf(events.reduce(withEvent, started), [2, 3]);
   };
-  const kill = { number: 2, state: 'passed', sentence: 'Kill.' };
+  const killRow = { number: 2, state: 'passed', sentence: 'Kill.' };
   const checkRow = { number: 3, sentence: 'Check.' };
-  t.strictSame(rowsWith('running'), { visibleRows: [kill, { ...checkRow, state: 'running' }], collapsedRows: [] });
-  t.strictSame(rowsWith('passed'), { visibleRows: [kill], collapsedRows: [{ ...checkRow, state: 'passed' }] });
+  t.strictSame(rowsWith('running'), { visibleRows: [killRow, { ...checkRow, state: 'running' }], collapsedRows: [] });
+  t.strictSame(rowsWith('passed'), { visibleRows: [killRow], collapsedRows: [{ ...checkRow, state: 'passed' }] });
   t.strictSame(rowsWith('failed'), {
-    visibleRows: [kill, { ...checkRow, state: 'failed', error: 'line 9: expect' }],
+    visibleRows: [killRow, { ...checkRow, state: 'failed', error: 'line 9: expect' }],
     collapsedRows: [],
   });
 });
@@ -102,7 +102,7 @@ t.test('the prompt completes words, and detects watches and unfinished commands'
   t.equal(applyCompletion('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
   t.equal(applyCompletion('cat ex', ['examples/']), 'cat examples/');
   t.equal(applyCompletion('cat ex', []), 'cat ex');
-  t.strictSame(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(isEndless), [
+  t.strictSame(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(runsUntilInterrupted), [
     true,
     true,
     false,

@@ -36,14 +36,14 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   const context = createContext(simulation, 'dashboard-0');
   const unresponsive: string[] = [];
   const clients = createComponentClients(context, tls, { 'apiserver-0': address });
-  const live = createLiveData(context, clients, (name) => unresponsive.push(name));
+  const liveData = createLiveData(context, clients, (name) => unresponsive.push(name));
   const pausedFor = async (ms: number, state: string) => {
     simulation.pause('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + ms });
-    t.match(live.states(), [{ name: 'apiserver-0', state }]);
+    t.match(liveData.states(), [{ name: 'apiserver-0', state }]);
     simulation.resume('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + 5_000 });
-    t.match(live.states(), [{ name: 'apiserver-0', state: 'running' }]);
+    t.match(liveData.states(), [{ name: 'apiserver-0', state: 'running' }]);
   };
   await simulation.run({ untilMs: 5_000 });
   await serving;
@@ -51,7 +51,7 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   t.strictSame(unresponsive, []);
   await pausedFor(20_000, 'silent');
   t.strictSame(unresponsive, ['apiserver-0']);
-  live.stop();
+  liveData.stop();
 });
 
 t.test('a process exit is reported immediately, with the exit time, and clears the role', async (t) => {
@@ -67,23 +67,23 @@ t.test('a process exit is reported immediately, with the exit time, and clears t
   });
   const serving = serveWire(served, { address, tls, services: [debug] });
   const context = createContext(simulation, 'dashboard-0');
-  const live = createLiveData(
+  const liveData = createLiveData(
     context,
     createComponentClients(context, tls, { 'etcd-raft-0': address }),
     () => {},
   );
   await simulation.run({ untilMs: simulation.nowMs + 5_300 });
   await serving;
-  t.match(live.states(), [{ state: 'running', role: 'leader' }]);
+  t.match(liveData.states(), [{ state: 'running', role: 'leader' }]);
   const killedAtMs = context.world.clock.nowMs();
   simulation.crash('etcd-raft-0');
   await simulation.run({ untilMs: simulation.nowMs + 100 });
-  t.equal(live.states()[0]?.role, '');
+  t.equal(liveData.states()[0]?.role, '');
   await simulation.run({ untilMs: simulation.nowMs + 5_000 });
-  const [{ state = '', sinceMs = 0 } = {}] = live.states();
+  const [{ state = '', sinceMs = 0 } = {}] = liveData.states();
   t.equal(state, 'down');
   t.ok(sinceMs >= killedAtMs && sinceMs < killedAtMs + 100, `${sinceMs - killedAtMs} ms after the kill`);
-  live.stop();
+  liveData.stop();
 });
 
 t.test('a browser that joins late or misses a frame still decodes later traffic frames', async (t) => {
@@ -92,7 +92,7 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
   const clients = createComponentClients(context, tls, {});
   const feed = new MessageFeed(context, clients);
   const viewers = new Viewers(context, clients, feed, () => []);
-  const join = () => {
+  const connectBrowser = () => {
     const page = { flows: [] as Flow[], takes: true };
     const reader = new FlowReader();
     const send = (text: string) => {
@@ -100,7 +100,7 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
       if (page.takes && traffic !== undefined) page.flows.push(...reader.read(traffic));
       return page.takes;
     };
-    viewers.join().opened(send, t.fail);
+    viewers.createSocketHandler().onOpen(send, t.fail);
     return page;
   };
   const addMessage = (kind: string) => {
@@ -108,19 +108,19 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
     feed.traffic.add({ ...record, timeMs: 0, trace: undefined });
   };
   const advanceOneFrame = () => simulation.run({ untilMs: simulation.nowMs + 100 });
-  const firstBrowser = join();
+  const firstBrowser = connectBrowser();
   addMessage('GET');
   await advanceOneFrame();
   addMessage('PUT');
-  const late = join();
+  const secondBrowser = connectBrowser();
   firstBrowser.takes = false;
   await advanceOneFrame();
   firstBrowser.takes = true;
   addMessage('PATCH');
   await advanceOneFrame();
-  const kindsOf = ({ flows }: typeof late) => flows.map(({ kind }) => kind);
+  const kindsOf = ({ flows }: typeof secondBrowser) => flows.map(({ kind }) => kind);
   t.strictSame(kindsOf(firstBrowser), ['GET', 'PATCH']);
-  t.strictSame(kindsOf(late), ['PUT', 'PATCH']);
-  for (const { to, kind } of [...firstBrowser.flows, ...late.flows]) t.equal(to, `of ${kind}`);
+  t.strictSame(kindsOf(secondBrowser), ['PUT', 'PATCH']);
+  for (const { to, kind } of [...firstBrowser.flows, ...secondBrowser.flows]) t.equal(to, `of ${kind}`);
   viewers.stop();
 });

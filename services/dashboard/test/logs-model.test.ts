@@ -20,9 +20,9 @@ t.test('the filter is stored in the URL; pod and component filters are mutually 
     new URLSearchParams('namespace=a&pod=b&grep=x%3F%26&sinceMs=5&untilMs=soon&of=x'),
   );
   t.equal(logsLink(state), '#/logs?namespace=a&pod=b&grep=x%3F%26&sinceMs=5');
-  const ofComponent = applyViewChanges(state, { component: 'dns-0' });
-  t.equal(logsLink(ofComponent), '#/logs?component=dns-0&grep=x%3F%26&sinceMs=5');
-  t.equal(logsLink(applyViewChanges(ofComponent, { pod: 'c', grep: '' })), '#/logs?pod=c&sinceMs=5');
+  const componentState = applyViewChanges(state, { component: 'dns-0' });
+  t.equal(logsLink(componentState), '#/logs?component=dns-0&grep=x%3F%26&sinceMs=5');
+  t.equal(logsLink(applyViewChanges(componentState, { pod: 'c', grep: '' })), '#/logs?pod=c&sinceMs=5');
   t.equal(logsLink(applyViewChanges(state, { of: undefined })), '#/logs?grep=x%3F%26&sinceMs=5');
 });
 
@@ -72,8 +72,8 @@ t.test("a component's JSON log line is formatted as text; a pod's line is unchan
 t.test('adding lines to a full histogram widens its buckets', async (t) => {
   const histogram = { fromMs: 100, bucketMs: 10, counts: [1, 2, 3] };
   t.strictSame(addToHistogram(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
-  const later = addToHistogram(histogram, [100 + 5_000]);
-  t.strictSame([later.bucketMs, later.counts[0], later.counts.at(-1), later.counts.length], [40, 6, 1, 126]);
+  const widenedHistogram = addToHistogram(histogram, [100 + 5_000]);
+  t.strictSame([widenedHistogram.bucketMs, widenedHistogram.counts[0], widenedHistogram.counts.at(-1), widenedHistogram.counts.length], [40, 6, 1, 126]);
   t.strictSame(periodOf(histogram, [2, 1]), { sinceMs: 110, untilMs: 130 });
 });
 

@@ -13,13 +13,13 @@ import {
   findKind,
   kindKey,
   kindOfReference,
-  kindsOf,
+  parseDiscovery,
   pathOf,
   searchKinds,
 } from '../page/src/objects/model/kinds.js';
 import { diffLines, foldUnchanged } from '../page/src/objects/model/line-diff.js';
 import { findLines, LogLines, splitAtMatches } from '../page/src/objects/model/log-lines.js';
-import { countTreeNodes, type Owned, ownerTrees } from '../page/src/objects/model/owners.js';
+import { countTreeNodes, type OwnedObject, buildOwnerTrees } from '../page/src/objects/model/owners.js';
 import {
   cellText,
   compareRows,
@@ -68,7 +68,7 @@ const discovery = {
 };
 
 t.test('discovery returns each listable kind once, in its preferred version', async (t) => {
-  const kinds = kindsOf(discovery);
+  const kinds = parseDiscovery(discovery);
   t.strictSame(kinds.map(kindKey), [
     'pods',
     'nodes',
@@ -146,9 +146,9 @@ t.test('a collection keeps the latest version of each key, sorted, up to its lim
   items.set({ key: 'd' });
   t.equal(items.get('b')?.value, 2);
   t.equal(items.size, 3);
-  t.equal(items.overflow, 1, 'the fourth item is counted, but not kept');
+  t.equal(items.overflowCount, 1, 'the fourth item is counted, but not kept');
   items.delete('d');
-  t.equal(items.overflow, 0);
+  t.equal(items.overflowCount, 0);
   items.delete('a');
   items.set({ key: 'd' });
   t.strictSame(
@@ -186,9 +186,9 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
   }
   const [, changedLine] = rebuilt('a\nb\n', 'a\nc\n').lines;
   t.strictSame(changedLine, { kind: 'removed', text: 'b', before: 2, after: undefined });
-  const long = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
+  const longText = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
   const unrelatedText = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
-  t.equal(rebuilt(long, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
+  t.equal(rebuilt(longText, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
 });
 
 t.test('unchanged lines are folded, except some around changes', async (t) => {
@@ -201,7 +201,7 @@ t.test('unchanged lines are folded, except some around changes', async (t) => {
   t.strictSame(foldUnchanged(diffLines(text, text), 2), [{ kind: 'folded', lines: 20 }]);
 });
 
-const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
+const objectWithOwners = (kind: string, name: string, ...owners: string[]): OwnedObject => ({
   uid: name,
   kind,
   apiVersion: 'v1',
@@ -211,15 +211,15 @@ const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
 });
 
 t.test('an owner tree runs from the root owner to all dependents, and stops at cycles', async (t) => {
-  const replicaSet = owned('ReplicaSet', 'set', 'deployment');
+  const replicaSet = objectWithOwners('ReplicaSet', 'set', 'deployment');
   const allObjects = [
-    owned('Deployment', 'deployment'),
+    objectWithOwners('Deployment', 'deployment'),
     replicaSet,
-    owned('ReplicaSet', 'older', 'deployment'),
-    owned('Pod', 'b', 'set'),
-    owned('Pod', 'a', 'set'),
+    objectWithOwners('ReplicaSet', 'older', 'deployment'),
+    objectWithOwners('Pod', 'b', 'set'),
+    objectWithOwners('Pod', 'a', 'set'),
   ];
-  const [tree, ...otherTrees] = ownerTrees(allObjects, replicaSet);
+  const [tree, ...otherTrees] = buildOwnerTrees(allObjects, replicaSet);
   t.strictSame(otherTrees, []);
   t.equal(tree?.object.name, 'deployment');
   t.strictSame(
@@ -233,11 +233,11 @@ t.test('an owner tree runs from the root owner to all dependents, and stops at c
     ['a', 'b'],
   );
   t.equal(countTreeNodes(tree === undefined ? [] : [tree]), 4);
-  const [orphan] = ownerTrees([], owned('Pod', 'p', 'gone'));
+  const [orphan] = buildOwnerTrees([], objectWithOwners('Pod', 'p', 'gone'));
   t.equal(orphan?.isMissing, true, 'an owner that is not there');
-  t.equal(ownerTrees([], owned('Pod', 'p', 'x', 'y')).length, 2, 'two owners, two trees');
-  const cycle = [owned('A', 'a', 'b'), owned('B', 'b', 'a')];
-  t.ok(countTreeNodes(ownerTrees(cycle, owned('A', 'a', 'b'))) < 10);
+  t.equal(buildOwnerTrees([], objectWithOwners('Pod', 'p', 'x', 'y')).length, 2, 'two owners, two trees');
+  const cycle = [objectWithOwners('A', 'a', 'b'), objectWithOwners('B', 'b', 'a')];
+  t.ok(countTreeNodes(buildOwnerTrees(cycle, objectWithOwners('A', 'a', 'b'))) < 10);
 });
 
 const textsOf = (log: LogLines) => log.lines().map(({ text }) => text);
@@ -333,13 +333,13 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
     [2, 0, 3],
     'bars are equal periods',
   );
-  const mixed = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
+  const mixedChanges = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
   const rows = (selected: number, isExpanded: boolean) =>
-    buildChangeRows(mixed, selected, () => isExpanded).map(({ change, count }) => `${change.revision} x${count}`);
+    buildChangeRows(mixedChanges, selected, () => isExpanded).map(({ change, count }) => `${change.revision} x${count}`);
   t.strictSame(rows(3, false), ['4 x3', '2 x1']);
   t.strictSame(rows(0, false), ['4 x3', '2 x1', '1 x1'], 'the selected change stays visible');
   t.equal(rows(3, true).length, 4);
-  t.strictSame(searchChanges(mixed, 'ADA pod/d'), [mixed[1]]);
+  t.strictSame(searchChanges(mixedChanges, 'ADA pod/d'), [mixedChanges[1]]);
   t.equal(authorOf({ ...buildChange(1), manager: 'unknown' }), 'ada');
   t.strictSame(
     [0, 1, 5, 11, 99].map((revision) => indexAt(changes, revision)),
@@ -397,7 +397,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
   ]);
   t.strictSame(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
   t.strictSame(matrix.unnamedRejections, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
-  const only = buildDecisionMatrix({
+  const singleNodeMatrix = buildDecisionMatrix({
     ...baseDecision,
     outcome: 'scheduled',
     node: 'n1',
@@ -405,7 +405,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     scores: [],
   });
   t.strictSame(
-    only.rows.map(({ node, isChosen }) => [node, isChosen]),
+    singleNodeMatrix.rows.map(({ node, isChosen }) => [node, isChosen]),
     [
       ['n1', true],
       ['n2', false],

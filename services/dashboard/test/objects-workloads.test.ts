@@ -1,6 +1,6 @@
 import type { Deployment, Job, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import t from 'tap';
-import { isBad, nodeCard, nodeLoads, shareOf, taintText } from '../page/src/objects/model/nodes.js';
+import { isUnhealthyCondition, toNodeCard, computeNodeLoads, shareOf, taintText } from '../page/src/objects/model/nodes.js';
 import { bytesText, cpuText, podAmounts, podCell, podTone } from '../page/src/objects/model/pods.js';
 import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
 import {
@@ -176,7 +176,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     podsByOwner([podOwnedBy('one', 'b'), podOwnedBy('two', 'c'), podOwnedBy('other', 'z')]),
   );
   t.strictSame(
-    groups.map(({ title, newest, pods }) => [title, newest, pods.map(({ name }) => name)]),
+    groups.map(({ title, isNewest, pods }) => [title, isNewest, pods.map(({ name }) => name)]),
     [
       ['Revision 2', false, ['one']],
       ['Revision 3', true, ['two']],
@@ -229,8 +229,8 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
       '',
     );
   const used = new Map([['node-1', { cpu: 0.1, memoryBytes: 5 }]]);
-  const [load] = nodeLoads(
-    [nodeCard(node, 'NotReady')],
+  const [load] = computeNodeLoads(
+    [toNodeCard(node, 'NotReady')],
     [withRequests({ phase: 'Running' }, '500m'), withRequests({ phase: 'Succeeded' }, '1')],
     used,
   );
@@ -239,12 +239,12 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
   t.equal(load?.used?.cpu, 0.1);
   t.equal(load?.node.podsMax, 110);
   t.equal(load?.node.ready, false);
-  t.strictSame(load?.node.conditions.map(isBad), [true, false]);
+  t.strictSame(load?.node.conditions.map(isUnhealthyCondition), [true, false]);
   t.strictSame(
-    [isBad({ type: 'NetworkPolicies', status: 'True' }), isBad({ type: 'ResourceLimits', status: 'False' })],
+    [isUnhealthyCondition({ type: 'NetworkPolicies', status: 'True' }), isUnhealthyCondition({ type: 'ResourceLimits', status: 'False' })],
     [false, false],
   );
   t.strictSame(load?.node.taints.map(taintText), ['a=b:NoSchedule']);
-  t.strictSame(shareOf(3, 1, 2), { requested: 1, used: 0.5, over: true });
-  t.strictSame(shareOf(0, undefined, 0), { requested: 0, used: undefined, over: false });
+  t.strictSame(shareOf(3, 1, 2), { requested: 1, used: 0.5, isOvercommitted: true });
+  t.strictSame(shareOf(0, undefined, 0), { requested: 0, used: undefined, isOvercommitted: false });
 });

@@ -7,7 +7,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { ApiHealth } from '../page/src/model/api-health.js';
 import { ActivityLog } from '../page/src/model/happenings.js';
-import { impactSummary } from '../page/src/model/impact-summary.js';
+import { summarizeImpact } from '../page/src/model/impact-summary.js';
 import { addUnreportedMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { RequestSlots } from '../page/src/objects/model/request-slots.js';
@@ -76,7 +76,7 @@ t.test('short delays of unrelated components become one notice, but outages stay
     const activity = new ActivityLog();
     for (const [step, state] of (['running', outageState, 'running', outageState, 'running'] as const).entries()) {
       const sinceMs = step * 9_000;
-      activity.look(
+      activity.recordComponents(
         names.map((name) => ({ name, state, sinceMs, role: '', restarts: 0 })),
         sinceMs,
       );
@@ -125,15 +125,15 @@ t.test(
       Object.fromEntries(names.map((host) => [host, { host, port: 1 }])),
     );
     const disconnectedNames: string[] = [];
-    const live = createLiveData(context, clients, (name) => disconnectedNames.push(name));
+    const liveData = createLiveData(context, clients, (name) => disconnectedNames.push(name));
     const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
     await advanceTime(3_000);
     const frames: ApiHealth[] = [];
-    live.joinApiHealth().opened((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
+    liveData.createHealthHandler().onOpen((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
     readyComponents.delete('apiserver-1');
     await advanceTime(3_000);
     t.strictSame(disconnectedNames, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
-    const lostMs = context.world.clock.nowMs();
+    const etcdLostAtMs = context.world.clock.nowMs();
     simulation.crash('etcd-raft-0');
     await advanceTime(10_000);
     simulation.crash('apiserver-1');
@@ -143,37 +143,37 @@ t.test(
       frames.map(({ state }) => state),
       ['current', 'cached', 'unreachable'],
     );
-    t.ok(Math.abs(lostMs - (frames[2]?.asOfMs ?? 0)) <= 1_000, 'the age counts from the loss of etcd');
+    t.ok(Math.abs(etcdLostAtMs - (frames[2]?.asOfMs ?? 0)) <= 1_000, 'the age counts from the loss of etcd');
     t.strictSame(
-      live.states().map(({ state }) => state),
+      liveData.states().map(({ state }) => state),
       ['down', 'silent', 'down', 'silent'],
     );
     const queryRejection = t.rejects(clients.queryHistory('incidents', {}, tls.identity), /not responding/);
     await advanceTime(1_000);
     await queryRejection;
-    live.stop();
+    liveData.stop();
   },
 );
 
 t.test('the list of incidents names only what was affected', async (t) => {
   const service = { service: 'default/web', noPod: [{ fromMs: 0 }], failing: [], failed: 0, succeeded: 0 };
   t.equal(
-    impactSummary({ noWrites: [{ fromMs: 0, toMs: 1 }], services: [service] }),
+    summarizeImpact({ noWrites: [{ fromMs: 0, toMs: 1 }], services: [service] }),
     'Affected: API writes, Service web (still failing)',
   );
-  t.equal(impactSummary({ noWrites: [], services: [] }), undefined);
+  t.equal(summarizeImpact({ noWrites: [], services: [] }), undefined);
 });
 
 t.test('a finished Job cannot be suspended', async (t) => {
-  const job = (type: string) =>
+  const jobWithCondition = (type: string) =>
     jobWorkload({
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: { name: 'once' },
       status: { succeeded: 1, conditions: [{ type, status: 'True', reason: type }] },
     });
-  t.strictSame(['Complete', 'Failed', 'Suspended'].map(job).map(canPause), [false, false, true]);
-  t.equal(progressOf(job('Complete')).text, '1 pod succeeded');
+  t.strictSame(['Complete', 'Failed', 'Suspended'].map(jobWithCondition).map(canPause), [false, false, true]);
+  t.equal(progressOf(jobWithCondition('Complete')).text, '1 pod succeeded');
 });
 
 t.test('RequestSlots queues requests over the limit and frees the slot of a failed request', async (t) => {

@@ -18,7 +18,7 @@ import {
   type TraceNode,
 } from '../page/src/model/trace-layout.js';
 
-const member = (name: string, overrides: Partial<RaftMemberStatus> = {}): RaftMemberStatus => ({
+const buildMemberStatus = (name: string, overrides: Partial<RaftMemberStatus> = {}): RaftMemberStatus => ({
   name,
   role: 'follower',
   term: 1,
@@ -59,12 +59,12 @@ t.test('messages are grouped by operation', async (t) => {
 
 t.test("RaftHistory returns each member's status at a given time", async (t) => {
   const history = new RaftHistory();
-  history.add(100, 'etcd-raft-0', member('etcd-raft-0', { role: 'leader' }));
-  history.add(110, 'etcd-raft-1', member('etcd-raft-1'));
+  history.add(100, 'etcd-raft-0', buildMemberStatus('etcd-raft-0', { role: 'leader' }));
+  history.add(110, 'etcd-raft-1', buildMemberStatus('etcd-raft-1'));
   history.add(200, 'etcd-raft-0', undefined);
   history.add(210, 'etcd-raft-0', undefined);
-  history.add(300, 'etcd-raft-1', member('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }));
-  history.add(400, 'etcd-raft-0', member('etcd-raft-0', { term: 2 }));
+  history.add(300, 'etcd-raft-1', buildMemberStatus('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }));
+  history.add(400, 'etcd-raft-0', buildMemberStatus('etcd-raft-0', { term: 2 }));
   const roles = (atMs: number) => history.membersAt(atMs).map(({ status }) => status?.role);
   t.strictSame(roles(50), [undefined, undefined]);
   t.strictSame(roles(150), ['leader', 'follower']);
@@ -93,7 +93,7 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
 
 t.test('the history of Raft is bounded', async (t) => {
   const history = new RaftHistory();
-  for (let timeMs = 0; timeMs < 7_000; timeMs += 1) history.add(timeMs, 'm', member('m', { lastIndex: timeMs }));
+  for (let timeMs = 0; timeMs < 7_000; timeMs += 1) history.add(timeMs, 'm', buildMemberStatus('m', { lastIndex: timeMs }));
   t.equal(history.span()?.fromMs, 1_000);
 });
 
@@ -134,10 +134,10 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
       ),
     ),
   ];
-  const ids = (collapsedIds: readonly string[] = []) =>
+  const rowIds = (collapsedIds: readonly string[] = []) =>
     flattenTree(essentialSpans(tree), new Set(collapsedIds)).map((row) => `${row.depth}:${row.span.spanId}`);
-  t.strictSame(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
-  t.strictSame(ids(['6']), ['0:1', '1:2', '1:6']);
+  t.strictSame(rowIds(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
+  t.strictSame(rowIds(['6']), ['0:1', '1:2', '1:6']);
   const { lanes, arrows } = sequenceOf(essentialSpans(tree));
   t.strictSame(lanes, ['client', 'apiserver-0', 'etcd-raft-0', 'apiserver-1', 'controller-manager-0']);
   t.strictSame(
@@ -167,18 +167,18 @@ t.test("a span's subject is derived from its URL path or etcd key", async (t) =>
 
 t.test('faults are shown at the links that they affect', async (t) => {
   const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2', 'apiserver-0', 'apiserver-1'];
-  const marked = (fault: Parameters<typeof findBrokenLinks>[0][number]['fault']) =>
+  const brokenLinksFor = (fault: Parameters<typeof findBrokenLinks>[0][number]['fault']) =>
     [...findBrokenLinks([{ fault }], names)].sort();
-  t.strictSame(marked({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }), [
+  t.strictSame(brokenLinksFor({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }), [
     'etcd-raft-0|etcd-raft-1',
     'etcd-raft-0|etcd-raft-2',
   ]);
-  t.strictSame(marked({ kind: 'link', from: 'apiserver', to: 'etcd-raft-2', delayMs: 5 }), [
+  t.strictSame(brokenLinksFor({ kind: 'link', from: 'apiserver', to: 'etcd-raft-2', delayMs: 5 }), [
     'apiserver-0|etcd-raft-2',
     'apiserver-1|etcd-raft-2',
   ]);
-  t.strictSame(marked({ kind: 'link', from: 'etcd-raft-0', to: '*', blocked: true }), []);
-  t.strictSame(marked({ kind: 'kill', target: 'leader' }), []);
+  t.strictSame(brokenLinksFor({ kind: 'link', from: 'etcd-raft-0', to: '*', blocked: true }), []);
+  t.strictSame(brokenLinksFor({ kind: 'kill', target: 'leader' }), []);
   const fault = { kind: 'partition', groups: [['leader'], ['etcd-raft']] } as const;
   const targets = ['etcd-raft-2', 'etcd-raft-0', 'etcd-raft-1'];
   t.strictSame(
@@ -188,24 +188,24 @@ t.test('faults are shown at the links that they affect', async (t) => {
 });
 
 t.test("the fault form's field values are converted to a fault", async (t) => {
-  const initial = (kind: string) => {
+  const defaultValues = (kind: string) => {
     const fields = faultChoices.find((choice) => choice.kind === kind)?.fields ?? [];
-    return Object.fromEntries(fields.map((field) => [field.name, field.initial]));
+    return Object.fromEntries(fields.map((field) => [field.name, field.initialValue]));
   };
-  t.strictSame(buildFault('kill', initial('kill')), { kind: 'kill', target: 'leader' });
-  t.strictSame(buildFault('pause', { ...initial('pause'), durationSeconds: '5' }), {
+  t.strictSame(buildFault('kill', defaultValues('kill')), { kind: 'kill', target: 'leader' });
+  t.strictSame(buildFault('pause', { ...defaultValues('pause'), durationSeconds: '5' }), {
     kind: 'pause',
     target: 'active scheduler',
     durationMs: 5_000,
   });
-  t.strictSame(buildFault('partition', { ...initial('partition'), oneWay: 'true' }), {
+  t.strictSame(buildFault('partition', { ...defaultValues('partition'), oneWay: 'true' }), {
     kind: 'partition',
     groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']],
     oneWay: true,
   });
   t.strictSame(
     buildFault('link', {
-      ...initial('link'),
+      ...defaultValues('link'),
       lossPercent: '20',
       bandwidthKib: '64',
       messages: 'AppendEntries, watch pods',
@@ -219,19 +219,19 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
       messages: ['AppendEntries', 'watch pods'],
     },
   );
-  t.strictSame(buildFault('dns', { ...initial('dns'), names: 'db, web' }), {
+  t.strictSame(buildFault('dns', { ...defaultValues('dns'), names: 'db, web' }), {
     kind: 'dns',
     target: 'dns',
     answer: 'none',
     names: ['db', 'web'],
   });
-  t.strictSame(buildFault('dns', { ...initial('dns'), answer: 'right', delayMs: '2000' }), {
+  t.strictSame(buildFault('dns', { ...defaultValues('dns'), answer: 'right', delayMs: '2000' }), {
     kind: 'dns',
     target: 'dns',
     delayMs: 2_000,
   });
-  t.strictSame(buildFault('disk', initial('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
-  t.strictSame(buildFault('disk', { ...initial('disk'), full: 'true' }), {
+  t.strictSame(buildFault('disk', defaultValues('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
+  t.strictSame(buildFault('disk', { ...defaultValues('disk'), full: 'true' }), {
     kind: 'disk',
     target: 'etcd-raft-1',
     full: true,
@@ -240,8 +240,8 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
     buildFault('api', { effect: 'fail', code: '409', verbs: 'update, patch', user: ' ', count: '2' }),
     { kind: 'api', effect: 'fail', code: 409, verbs: ['update', 'patch'], count: 2 },
   );
-  t.strictSame(buildFault('clock', initial('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
-  t.strictSame(buildFault('podKill', initial('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
+  t.strictSame(buildFault('clock', defaultValues('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
+  t.strictSame(buildFault('podKill', defaultValues('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
 });
 
 t.test('a recorded status lists only changed components; the others stay the same', async (t) => {
@@ -267,8 +267,8 @@ t.test('a recorded status lists only changed components; the others stay the sam
     entries: [
       { t: 1, status: [status('a', 'running')] },
       { t: 2, status: [status('b', 'running')] },
-      { t: 3, raft: [member('a', { role: 'leader' })] },
-      { t: 4, raft: [member('b')] },
+      { t: 3, raft: [buildMemberStatus('a', { role: 'leader' })] },
+      { t: 4, raft: [buildMemberStatus('b')] },
       { t: 5, status: [status('a', 'stopped')] },
     ],
   });
@@ -279,17 +279,17 @@ t.test('a recorded status lists only changed components; the others stay the sam
   t.strictSame(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(roles(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.diagramNameOf('reader-1'), 'client');
-  const leads = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
+  const leaderStatus = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
   const entries = [
-    { t: 1, status: [leads('a', 'running')] },
-    { t: 5, status: [leads('a', 'stopped'), leads('b', 'running')] },
+    { t: 1, status: [leaderStatus('a', 'running')] },
+    { t: 5, status: [leaderStatus('a', 'stopped'), leaderStatus('b', 'running')] },
   ];
   const failover = new Playback({ ...playback.recording, entries });
   t.strictSame([failover.leadersAt(2), failover.leadersAt(6)], [['a'], ['b']], 'a stopped member does not lead');
 });
 
 t.test('a recording can be viewed at any moment', async (t) => {
-  const message = (timeMs: number, from: string, to: string, direction: 'send' | 'receive' = 'send') => ({
+  const buildMessage = (timeMs: number, from: string, to: string, direction: 'send' | 'receive' = 'send') => ({
     timeMs,
     direction,
     from,
@@ -318,12 +318,12 @@ t.test('a recording can be viewed at any moment', async (t) => {
     },
     truncated: false,
     entries: [
-      { t: 10, message: message(1_010, 'a', 'b') },
-      { t: 11, message: message(1_011, 'a', 'b', 'receive') },
-      { t: 12, message: message(1_012, 'client', 'b', 'receive') },
-      { t: 15, raft: [member('a', { role: 'leader' })] },
+      { t: 10, message: buildMessage(1_010, 'a', 'b') },
+      { t: 11, message: buildMessage(1_011, 'a', 'b', 'receive') },
+      { t: 12, message: buildMessage(1_012, 'client', 'b', 'receive') },
+      { t: 15, raft: [buildMemberStatus('a', { role: 'leader' })] },
       { t: 20, fault: { ...fault, state: 'active' } },
-      { t: 30, message: message(1_030, 'a', 'b') },
+      { t: 30, message: buildMessage(1_030, 'a', 'b') },
       { t: 40, fault: { ...fault, state: 'healed' } },
       { t: 50, note: 'over' },
     ],

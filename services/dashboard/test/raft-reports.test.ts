@@ -44,26 +44,26 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
     tls,
     Object.fromEntries(memberNames.map((host) => [host, { host, port: 1 }])),
   );
-  const live = createLiveData(context, clients, () => undefined);
-  const viewers = new Viewers(context, clients, new MessageFeed(context, clients), () => live.states());
+  const liveData = createLiveData(context, clients, () => undefined);
+  const viewers = new Viewers(context, clients, new MessageFeed(context, clients), () => liveData.states());
   await simulation.run({ untilMs: 5_000 });
   await Promise.all(serving);
   t.teardown(() => {
     viewers.stop();
-    live.stop();
+    liveData.stop();
   });
   return { simulation, viewers };
 }
 
 t.test('no follower is reported ahead of its leader, although the log grows between responses', async (t) => {
-  let index = 0;
+  let logIndex = 0;
   const { simulation, viewers } = await startViewers(t, (name) => {
-    index += 15;
+    logIndex += 15;
     return {
       role: name === memberNames[0] ? 'leader' : 'follower',
       term: 1,
-      lastIndex: index,
-      commitIndex: index,
+      lastIndex: logIndex,
+      commitIndex: logIndex,
     };
   });
   const rolesFurthestAhead: unknown[] = [];
@@ -73,7 +73,7 @@ t.test('no follower is reported ahead of its leader, although the log grows betw
       rolesFurthestAhead.push(raft.members.sort((a, b) => b.commitIndex - a.commitIndex)[0]?.role);
     return true;
   };
-  viewers.join().opened(receive, () => undefined);
+  viewers.createSocketHandler().onOpen(receive, () => undefined);
   await simulation.run({ untilMs: 7_100 });
   // Eleven reports: one on connection, and one every 200 ms for two seconds.
   t.strictSame(rolesFurthestAhead, Array(11).fill('leader'));
@@ -88,7 +88,7 @@ t.test("a member's report is not held back by a member that does not respond", a
     agesMs.push(...(raft?.members.map(({ askedMs }) => raft.atMs - askedMs) ?? []));
     return true;
   };
-  viewers.join().opened(receive, () => undefined);
+  viewers.createSocketHandler().onOpen(receive, () => undefined);
   await simulation.run({ untilMs: 7_000 });
   t.ok(agesMs.length >= 8 && Math.max(...agesMs) < 50, `ages in ms: ${agesMs}`);
 });

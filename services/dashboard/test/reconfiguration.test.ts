@@ -12,7 +12,7 @@ import { ActivityLog } from '../page/src/model/happenings.js';
 import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
-import { foreignNodesOf, nodeCard, nodeFacts } from '../page/src/objects/model/nodes.js';
+import { foreignNodesOf, toNodeCard, describeNode } from '../page/src/objects/model/nodes.js';
 import { createComponentClients } from '../src/calls.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
@@ -26,9 +26,9 @@ t.test('status polling tracks added and removed components; a new component show
   const unary = { 'debug.status': () => ({ head: { ready: true, uptimeMs: 1 }, payload: noBytes }) };
   const startComponent = (host: string) =>
     void serveWire(createContext(host), { address: { host, port: 1 }, tls, services: [{ unary }] });
-  const listOf = (...names: string[]): Record<string, Address> =>
+  const addressesOf = (...names: string[]): Record<string, Address> =>
     Object.fromEntries(names.map((host) => [host, { host, port: 1 }]));
-  const components = new LiveValue(listOf('node-1'));
+  const components = new LiveValue(addressesOf('node-1'));
   const context = createContext('dashboard-0');
   const clients = createComponentClients(context, tls, components);
   const polls = pollStatus(context, clients, { onChange: () => {}, silent: () => {} });
@@ -37,26 +37,26 @@ t.test('status polling tracks added and removed components; a new component show
     return polls.states().map(({ name, state }) => `${name} ${state}`);
   };
   startComponent('node-1');
-  components.set(listOf('node-1', 'node-2', 'node-3'));
+  components.set(addressesOf('node-1', 'node-2', 'node-3'));
   t.strictSame(await statesAfter(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
   startComponent('node-2');
-  components.set(listOf('node-2', 'node-3'));
+  components.set(addressesOf('node-2', 'node-3'));
   t.strictSame(await statesAfter(50), ['node-2 running', 'node-3 down']);
   await t.rejects(clients.queryHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);
 });
 
-function member(name: string, role: string, voters: readonly string[]): RaftMemberStatus {
+function buildMemberStatus(name: string, role: string, voters: readonly string[]): RaftMemberStatus {
   const indexes = { commitIndex: 1, appliedIndex: 1, lastIndex: 1, firstIndex: 1 };
   return { name, role, voters, term: 1, vote: '', leader: 'a', ...indexes };
 }
 
 t.test('the Raft view shows the membership at a given time, and counts voters for the quorum', async (t) => {
   const history = new RaftHistory();
-  history.add(0, 'a', member('a', 'leader', ['a']));
-  history.add(10, 'b', member('b', 'learner', ['a']));
-  history.add(20, 'a', member('a', 'leader', ['a', 'b']));
-  history.add(20, 'b', member('b', 'follower', ['a', 'b']));
-  history.keepOnly(30, ['b']);
+  history.add(0, 'a', buildMemberStatus('a', 'leader', ['a']));
+  history.add(10, 'b', buildMemberStatus('b', 'learner', ['a']));
+  history.add(20, 'a', buildMemberStatus('a', 'leader', ['a', 'b']));
+  history.add(20, 'b', buildMemberStatus('b', 'follower', ['a', 'b']));
+  history.retainMembers(30, ['b']);
   t.strictSame(
     [5, 15, 35].map((atMs) => history.membersAt(atMs).map(({ name }) => name)),
     [['a'], ['a', 'b'], ['b']],
@@ -68,7 +68,7 @@ t.test('the Raft view shows the membership at a given time, and counts voters fo
     ['joins as learner', 'was promoted to voter', 'was removed from the cluster'],
   );
   const state = { name: 'etcd-raft-3', state: 'running', role: 'learner', ready: true, restarts: 0 };
-  t.match(buildCard(state.name, state, []), { look: 'learner', statusText: 'learner · no vote' });
+  t.match(buildCard(state.name, state, []), { variant: 'learner', statusText: 'learner · no vote' });
 });
 
 t.test('a removal is shown as one event, and not as a failure', async (t) => {
@@ -80,9 +80,9 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
     role: '',
     restarts: 0,
   });
-  activity.look([snapshot('node-1', 'running')], 0);
-  activity.look([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
-  activity.look([snapshot('node-2', 'running')], 2);
+  activity.recordComponents([snapshot('node-1', 'running')], 0);
+  activity.recordComponents([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
+  activity.recordComponents([snapshot('node-2', 'running')], 2);
   t.strictSame(
     activity.entries.map(({ name, text }) => `${name} ${text}`),
     ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],
@@ -93,7 +93,7 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
   const buildNodeCard = (name: string, labels: Record<string, string> = {}) => {
     const status = { capacity: { cpu: '2', memory: '4Gi' } };
     const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status };
-    return nodeCard(node, 'Ready');
+    return toNodeCard(node, 'Ready');
   };
   const names = ['apiserver-0', 'node-3'];
   const foreignNodes = foreignNodesOf([buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })], names);
@@ -105,7 +105,7 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
     layout.machines.map(({ name }) => name),
     ['node-3', 'real', 'other nodes'],
   );
-  t.equal(nodeFacts(buildNodeCard('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
+  t.equal(describeNode(buildNodeCard('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
 });
 
 t.test('the fault form proposes components that exist', async (t) => {

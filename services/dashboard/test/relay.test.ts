@@ -9,7 +9,7 @@ t.test('a stream runs as the signed-in user, whichever user the request names', 
     throw new WireError('unavailable', 'chaos-0 is down');
   };
   const visitor = { commonName: 'learner', organizations: ['kubelab:operators'] };
-  relay({ openStream }, 'chaos-0', 'scenario.run', visitor).message({
+  relay({ openStream }, 'chaos-0', 'scenario.run', visitor).onMessage({
     lab: 'ndots',
     as: { commonName: 'admin' },
   });

@@ -27,18 +27,18 @@ function worldAt(startMs: number) {
 t.test('a sign-in token works once, for its user, within five minutes', async (t) => {
   const world = worldAt(1_000);
   const sessions = createSessions(world, 'key');
-  const token = sessions.mint(admin);
+  const token = sessions.mintToken(admin);
   t.strictSame(sessions.redeem(token), admin);
   t.equal(sessions.redeem(token), undefined, 'a used token is refused');
-  const late = sessions.mint(admin);
+  const expiringToken = sessions.mintToken(admin);
   world.advanceTime(5 * 60_000);
-  t.equal(sessions.redeem(late), undefined);
+  t.equal(sessions.redeem(expiringToken), undefined);
   t.equal(sessions.redeem(''), undefined);
 });
 
 t.test('the oldest tokens are evicted above the limit of 100', async (t) => {
   const sessions = createSessions(worldAt(0), 'key');
-  const tokens = Array.from({ length: 101 }, () => sessions.mint(admin));
+  const tokens = Array.from({ length: 101 }, () => sessions.mintToken(admin));
   t.equal(sessions.redeem(tokens[0] ?? ''), undefined);
   t.strictSame(sessions.redeem(tokens[1] ?? ''), admin);
 });
@@ -46,16 +46,16 @@ t.test('the oldest tokens are evicted above the limit of 100', async (t) => {
 t.test('a session survives a restart, but not expiry, tampering or a key change', async (t) => {
   const world = worldAt(0);
   const sealed = createSessions(world, 'key').seal(admin);
-  const later = createSessions(world, 'key');
-  t.strictSame(later.verifySession(sealed), admin);
+  const restartedSessions = createSessions(world, 'key');
+  t.strictSame(restartedSessions.verifySession(sealed), admin);
   t.equal(createSessions(world, 'another').verifySession(sealed), undefined);
   const [payload = '', signature = ''] = sealed.split('.');
   const forgedPayload = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
-  t.equal(later.verifySession(`${Buffer.from(forgedPayload).toString('base64url')}.${signature}`), undefined);
-  t.equal(later.verifySession(`${payload}.`), undefined);
-  t.equal(later.verifySession('nonsense'), undefined);
+  t.equal(restartedSessions.verifySession(`${Buffer.from(forgedPayload).toString('base64url')}.${signature}`), undefined);
+  t.equal(restartedSessions.verifySession(`${payload}.`), undefined);
+  t.equal(restartedSessions.verifySession('nonsense'), undefined);
   world.advanceTime(12 * 3_600_000);
-  t.equal(later.verifySession(sealed), undefined);
+  t.equal(restartedSessions.verifySession(sealed), undefined);
 });
 
 t.test('signing out ends the session', async (t) => {

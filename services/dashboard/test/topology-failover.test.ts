@@ -5,7 +5,7 @@ import type { Pod } from '@kubelab/api';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
-import { ActivityLog, incidentOf } from '../page/src/model/happenings.js';
+import { ActivityLog, findRelatedIncident } from '../page/src/model/happenings.js';
 import { PodMoves } from '../page/src/model/pod-places.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
 import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
@@ -20,7 +20,7 @@ const linesOf = ({ entries }: ActivityLog) =>
 
 t.test('a leader failure is listed before the election, even if it is reported later', async (t) => {
   const activity = new ActivityLog();
-  activity.look(
+  activity.recordComponents(
     [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],
     0,
   );
@@ -32,16 +32,16 @@ t.test('a leader failure is listed before the election, even if it is reported l
   ];
   for (const atMs of [1_200, 1_400]) {
     activity.raft(twoLeaders, atMs);
-    activity.look(
+    activity.recordComponents(
       [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'leader')],
       atMs,
     );
   }
   const newLeader = snapshot('etcd-raft-1', 'running', 'leader');
-  activity.look([snapshot('etcd-raft-0', 'silent', '', 1_000), newLeader], 2_000);
-  activity.look([snapshot('etcd-raft-0', 'down', '', 1_000), newLeader], 3_000);
-  activity.look([snapshot('etcd-raft-0', 'starting', '', 3_500), newLeader], 4_000);
-  activity.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), newLeader], 5_000);
+  activity.recordComponents([snapshot('etcd-raft-0', 'silent', '', 1_000), newLeader], 2_000);
+  activity.recordComponents([snapshot('etcd-raft-0', 'down', '', 1_000), newLeader], 3_000);
+  activity.recordComponents([snapshot('etcd-raft-0', 'starting', '', 3_500), newLeader], 4_000);
+  activity.recordComponents([snapshot('etcd-raft-0', 'running', 'follower', 3_500), newLeader], 5_000);
   t.strictSame(linesOf(activity), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',
@@ -83,7 +83,7 @@ t.test('a stale active role of the former scheduler is not reported as a takeove
   const activity = new ActivityLog();
   const roles = ['active standby', 'active active', 'standby active', 'active active', 'standby active'];
   roles.forEach((pair, atMs) => {
-    activity.look(
+    activity.recordComponents(
       pair.split(' ').map((role, index) => snapshot(`scheduler-${index}`, 'running', role)),
       atMs,
     );
@@ -92,37 +92,37 @@ t.test('a stale active role of the former scheduler is not reported as a takeove
 });
 
 t.test('an event links to the incident of its component and time', async (t) => {
-  const incident = (id: number, startMs: number, subject: string): IncidentSummary =>
+  const buildIncident = (id: number, startMs: number, subject: string): IncidentSummary =>
     ({ id, startMs, lastMs: startMs + 2_000, subjects: [subject] as readonly string[] }) as IncidentSummary;
   const incidents = [
-    incident(1, 10_000, 'component/etcd-raft-0'),
-    incident(2, 60_000, 'component/etcd-raft-0'),
-    incident(3, 60_100, 'component/node-1'),
-    incident(4, 60_200, 'pod/default/web-1'),
+    buildIncident(1, 10_000, 'component/etcd-raft-0'),
+    buildIncident(2, 60_000, 'component/etcd-raft-0'),
+    buildIncident(3, 60_100, 'component/node-1'),
+    buildIncident(4, 60_200, 'pod/default/web-1'),
   ];
-  const idOf = (name: string, atMs: number) =>
-    incidentOf({ name, atMs, text: '', tone: 'bad' }, incidents)?.id;
-  t.equal(idOf('etcd-raft-0', 10_005), 1);
-  t.equal(idOf('etcd-raft-1', 60_300), 2, 'the election');
-  t.equal(idOf('node-1', 61_000), 3);
-  t.equal(idOf('etcd-raft-0', 30_000), undefined);
+  const linkedIncidentId = (name: string, atMs: number) =>
+    findRelatedIncident({ name, atMs, text: '', tone: 'bad' }, incidents)?.id;
+  t.equal(linkedIncidentId('etcd-raft-0', 10_005), 1);
+  t.equal(linkedIncidentId('etcd-raft-1', 60_300), 2, 'the election');
+  t.equal(linkedIncidentId('node-1', 61_000), 3);
+  t.equal(linkedIncidentId('etcd-raft-0', 30_000), undefined);
 });
 
 t.test("a card shows its component's status, and a stale leader is not shown as leader", async (t) => {
-  const member = (index: number, role: string, term: number, leader: string) => ({
+  const buildMember = (index: number, role: string, term: number, leader: string) => ({
     name: `etcd-raft-${index}`,
     status: { role, term, leader },
   });
-  const successor = member(1, 'leader', 3, 'etcd-raft-1');
-  const cardOfFirstMember = (state: State, role: string, status: ReturnType<typeof member>) =>
+  const successor = buildMember(1, 'leader', 3, 'etcd-raft-1');
+  const cardOfFirstMember = (state: State, role: string, status: ReturnType<typeof buildMember>) =>
     buildCard('etcd-raft-0', snapshot('etcd-raft-0', state, role), [status, successor]);
-  const stale = member(0, 'leader', 2, 'etcd-raft-0');
-  t.match(cardOfFirstMember('running', 'leader', stale), { leads: false, statusText: 'replaced' });
-  t.match(cardOfFirstMember('down', 'leader', stale), { leads: false, statusText: 'down' });
-  t.match(cardOfFirstMember('starting', 'preCandidate', member(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
+  const stale = buildMember(0, 'leader', 2, 'etcd-raft-0');
+  t.match(cardOfFirstMember('running', 'leader', stale), { isLeader: false, statusText: 'replaced' });
+  t.match(cardOfFirstMember('down', 'leader', stale), { isLeader: false, statusText: 'down' });
+  t.match(cardOfFirstMember('starting', 'preCandidate', buildMember(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
   t.match(cardOfFirstMember('starting', '', stale), { statusText: 'starting' });
   t.match(buildCard('etcd-raft-1', snapshot('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
-    leads: true,
+    isLeader: true,
     statusText: 'leader · term 3',
   });
   t.match(buildCard('node-1', snapshot('node-1', 'running', 'serving'), []), {
@@ -150,13 +150,13 @@ function buildPod(name: string, nodeName: string, options: { uid?: string; delet
 }
 
 t.test('a replacement pod is reported as a move from the lost pod once it is scheduled', async (t) => {
-  const moves = new PodMoves();
+  const moveTracker = new PodMoves();
   const movesAt = (nowMs: number, ...pods: PodCell[]) =>
-    moves.look(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
-  const lost = buildPod('web-a', 'node-1', { deleted: true });
+    moveTracker.update(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
+  const lostPod = buildPod('web-a', 'node-1', { deleted: true });
   t.strictSame(movesAt(0, buildPod('web-a', 'node-1'), buildPod('db-0', 'node-1')), []);
-  t.strictSame(movesAt(1, lost, buildPod('db-0', 'node-1'), buildPod('web-b', ''), buildPod('api-a', 'node-2')), []);
-  const webPods = [lost, buildPod('web-b', 'node-2'), buildPod('web-c', 'node-2')];
+  t.strictSame(movesAt(1, lostPod, buildPod('db-0', 'node-1'), buildPod('web-b', ''), buildPod('api-a', 'node-2')), []);
+  const webPods = [lostPod, buildPod('web-b', 'node-2'), buildPod('web-c', 'node-2')];
   t.strictSame(
     movesAt(60_000, ...webPods, buildPod('db-0', 'node-1')),
     ['web-a > web-b'],
@@ -169,10 +169,10 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
 });
 
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
-  const moves = new PodMoves();
+  const moveTracker = new PodMoves();
   const originalPod = buildPod('web-a', 'node-1');
   const scaledTo = (desired: number, ...pods: PodCell[]) =>
-    moves.look(pods, 0, [{ uid: originalPod.owner, desired }]).length;
+    moveTracker.update(pods, 0, [{ uid: originalPod.owner, desired }]).length;
   t.strictSame([scaledTo(1, originalPod), scaledTo(0), scaledTo(1, buildPod('web-b', 'node-2'))], [0, 0, 0]);
   t.equal(scaledTo(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
@@ -192,22 +192,22 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
     const [finding] = diagnosePod({ metadata: {}, spec: { nodeName: 'node-1' }, status } as Pod, events);
     return `${finding?.tone} ${finding?.title}: ${finding?.text}`;
   };
-  const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };
+  const baseStatus = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };
   const crashingStatus = {
-    ...main,
+    ...baseStatus,
     restartCount: 4,
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
   };
   t.match(topFinding({ containerStatuses: [crashingStatus] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
-  const initializingStatus = { ...main, state: { waiting: { reason: 'PodInitializing' } } };
+  const initializingStatus = { ...baseStatus, state: { waiting: { reason: 'PodInitializing' } } };
   t.match(topFinding({ initContainerStatuses: [crashingStatus], containerStatuses: [initializingStatus] }), /^bad CrashLoop/);
   const unschedulableCondition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
   t.equal(topFinding({ conditions: [unschedulableCondition] }), 'bad Unschedulable: no cpu');
   const probe = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
-  const runningStatus = { containerStatuses: [{ ...main, state: { running: {} } }] };
+  const runningStatus = { containerStatuses: [{ ...baseStatus, state: { running: {} } }] };
   t.equal(topFinding(runningStatus, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
   t.match(topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
-  const mount = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
-  t.equal(topFinding({ containerStatuses: [initializingStatus] }, mount), 'bad FailedMount: no such Secret');
+  const mountEvent = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
+  t.equal(topFinding({ containerStatuses: [initializingStatus] }, mountEvent), 'bad FailedMount: no such Secret');
 });

@@ -53,10 +53,10 @@ t.test("component cards do not overlap and fit within the frame's width", async 
       const cards = [...layout.places.values()];
       t.strictSame([...layout.places.keys()].sort(), ['client', ...names].sort());
       const overlappingCards = cards.filter((a) => cards.some((b) => a !== b && overlap(a, b)));
-      const outside = [...cards, ...layout.machines].filter(
+      const overflowingBoxes = [...cards, ...layout.machines].filter(
         ({ x, y, width, height }) => x < 0 || (x + width) * scale > frame.width || y + height > layout.height,
       );
-      t.strictSame([...overlappingCards, ...outside], []);
+      t.strictSame([...overlappingCards, ...overflowingBoxes], []);
     }
 });
 
@@ -76,20 +76,20 @@ t.test('the wide layout is kept when a side panel narrows the frame', async (t) 
 });
 
 t.test('a cloud-controller-manager is drawn in a machine only if it runs on one', async (t) => {
-  const machinesOf = (names: readonly string[], name: string) => {
+  const machinesContaining = (names: readonly string[], name: string) => {
     const { places, machines } = layoutFor(names, frames.projector).layout;
     const place = places.get(name);
     return machines.filter((box) => place !== undefined && overlap(box, place)).map((box) => box.name);
   };
-  t.strictSame(machinesOf(composeCluster, 'cloud-controller-manager-1'), ['node-2']);
-  t.strictSame(machinesOf(processes, 'cloud-controller-manager-0'), []);
-  t.strictSame(machinesOf(processes, 'kube-proxy-1'), ['node-1']);
+  t.strictSame(machinesContaining(composeCluster, 'cloud-controller-manager-1'), ['node-2']);
+  t.strictSame(machinesContaining(processes, 'cloud-controller-manager-0'), []);
+  t.strictSame(machinesContaining(processes, 'kube-proxy-1'), ['node-1']);
 });
 
 t.test('every component has links before its first message', async (t) => {
   const links = plannedLinks(composeCluster);
-  const linked = new Set([...links].flatMap((key) => key.split('|')));
-  t.strictSame([...linked].sort(), ['client', ...composeCluster].sort());
+  const linkedNames = new Set([...links].flatMap((key) => key.split('|')));
+  t.strictSame([...linkedNames].sort(), ['client', ...composeCluster].sort());
   for (const key of ['apiserver-1|node-1', 'apiserver-0|etcd-raft-2', 'etcd-raft-0|etcd-raft-1'])
     t.ok(links.has(key), key);
   t.notOk(links.has('etcd-raft-0|node-1'), 'a kubelet does not call the store');
@@ -98,8 +98,8 @@ t.test('every component has links before its first message', async (t) => {
 /** Returns the planned links, and those of chaos-0, which calls everything. */
 function linksOf({ places }: Layout): (readonly [Placed, Placed])[] {
   const names = [...places.keys()];
-  const ofChaos = names.filter((name) => name !== 'chaos-0').map((name) => `chaos-0|${name}`);
-  return [...plannedLinks(names), ...ofChaos].flatMap((key) => {
+  const chaosLinks = names.filter((name) => name !== 'chaos-0').map((name) => `chaos-0|${name}`);
+  return [...plannedLinks(names), ...chaosLinks].flatMap((key) => {
     const [a, b] = key.split('|').map((name) => places.get(name));
     return a === undefined || b === undefined ? [] : [[a, b] as const];
   });
@@ -117,9 +117,9 @@ t.test('a link connects its two cards without crossing another card', async (t) 
   for (const layout of layouts) {
     const wrong = linksOf(layout).flatMap(([a, b]) => {
       const { points } = trackOf(routeOf(a, b, layout));
-      const joins = touches(a, points.slice(0, 1), 1) && touches(b, points.slice(-1), 1);
+      const connectsBothCards = touches(a, points.slice(0, 1), 1) && touches(b, points.slice(-1), 1);
       const crossedCards = [...layout.places.values()].filter((place) => touches(place, points, -1));
-      return joins && crossedCards.length === 0
+      return connectsBothCards && crossedCards.length === 0
         ? []
         : [`${a.name} to ${b.name}: ${crossedCards.map(({ name }) => name)}`];
     });
@@ -143,9 +143,9 @@ t.test('a moving message is at the right position after a distance', async (t) =
     { x: 10, y: 20 },
   ]);
   const positionAt = (distance: number, isReversed = false, sideOffset = 0) => {
-    const out = { x: 0, y: 0 };
-    moveAlong(track, { distance, isReversed, sideOffset }, out);
-    return [Math.round(out.x), Math.round(out.y)];
+    const position = { x: 0, y: 0 };
+    moveAlong(track, { distance, isReversed, sideOffset }, position);
+    return [Math.round(position.x), Math.round(position.y)];
   };
   t.equal(track.length, 30);
   t.strictSame(positionAt(0), [0, 0]);

@@ -5,7 +5,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { shortKind, Traffic } from '../src/live/traffic.js';
 
-const message = (overrides: Partial<MessageRecord>): MessageRecord => ({
+const buildMessage = (overrides: Partial<MessageRecord>): MessageRecord => ({
   timeMs: 1,
   direction: 'send',
   from: 'a',
@@ -19,9 +19,9 @@ const message = (overrides: Partial<MessageRecord>): MessageRecord => ({
 
 t.test('a frame has the traffic since the previous one, and each name is sent once', async (t) => {
   const traffic = new Traffic();
-  traffic.add(message({}));
-  traffic.add(message({ bytes: 5 }));
-  traffic.add(message({ to: 'c', kind: 'AppendEntries' }));
+  traffic.add(buildMessage({}));
+  traffic.add(buildMessage({ bytes: 5 }));
+  traffic.add(buildMessage({ to: 'c', kind: 'AppendEntries' }));
   t.strictSame(traffic.take(), {
     edges: {
       first: 0,
@@ -33,10 +33,10 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
     kinds: { first: 0, names: ['GET', 'AppendEntries'] },
     flow: [0, 0, 2, 15, 1, 1, 1, 10],
   });
-  traffic.add(message({ to: 'c' }));
-  const nothingNew = { edges: { first: 2, names: [] }, kinds: { first: 2, names: [] } };
-  t.strictSame(traffic.take(), { ...nothingNew, flow: [1, 0, 1, 10] });
-  t.strictSame(traffic.take(), { ...nothingNew, flow: [] });
+  traffic.add(buildMessage({ to: 'c' }));
+  const noNewNames = { edges: { first: 2, names: [] }, kinds: { first: 2, names: [] } };
+  t.strictSame(traffic.take(), { ...noNewNames, flow: [1, 0, 1, 10] });
+  t.strictSame(traffic.take(), { ...noNewNames, flow: [] });
 });
 
 t.test('namespaces and object names are removed from a message kind', async (t) => {
@@ -54,11 +54,11 @@ t.test('namespaces and object names are removed from a message kind', async (t) 
 
 t.test('kinds and links beyond the limit are combined or omitted', async (t) => {
   const traffic = new Traffic();
-  for (let index = 0; index < 1_000; index += 1) traffic.add(message({ kind: `kind${index}` }));
+  for (let index = 0; index < 1_000; index += 1) traffic.add(buildMessage({ kind: `kind${index}` }));
   const { kinds, flow } = traffic.take();
   t.equal(kinds.names.length, 500);
   const total = flow.filter((_value, index) => index % 4 === 2).reduce((sum, count) => sum + count, 0);
   t.equal(total, 1_000, 'nothing is lost');
-  for (let index = 0; index < 3_000; index += 1) traffic.add(message({ from: `c${index}` }));
+  for (let index = 0; index < 3_000; index += 1) traffic.add(buildMessage({ from: `c${index}` }));
   t.ok(traffic.nameTables().edges.names.length <= 2_000);
 });

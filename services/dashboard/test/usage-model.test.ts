@@ -3,14 +3,14 @@ import type { UsageResponse } from '@kubelab/history/usage';
 import t from 'tap';
 import {
   drillDown,
-  linkWith,
+  usageLink,
   parseUsageViewState,
   periodChanges,
   periodOf,
   queryOf,
   shiftPeriod,
 } from '../page/src/usage/model/address.js';
-import { buildCharts, isolatedPoints, marksOf, valuesAt, valueText } from '../page/src/usage/model/charts.js';
+import { buildCharts, isolatedPoints, buildMarks, valuesAt, valueText } from '../page/src/usage/model/charts.js';
 
 const parseState = (query: string) => parseUsageViewState(new URLSearchParams(query));
 
@@ -50,7 +50,7 @@ t.test("a workload's legend link drills down to its pods", async (t) => {
     namespace: 'shop',
     curves: {},
   });
-  t.equal(linkWith(query, changes), '#/usage?of=pods&last=1h&namespace=shop&workload=Deployment%2Fweb');
+  t.equal(usageLink(query, changes), '#/usage?of=pods&last=1h&namespace=shop&workload=Deployment%2Fweb');
 });
 
 t.test('there is a chart for each measured metric, and a gap has no value', async (t) => {
@@ -83,7 +83,7 @@ t.test('there is a chart for each measured metric, and a gap has no value', asyn
 });
 
 t.test('an incident is marked until its recovery, and a rollout at its time', async (t) => {
-  const incident = (id: number, overrides: Partial<IncidentSummary>): IncidentSummary => ({
+  const buildIncident = (id: number, overrides: Partial<IncidentSummary>): IncidentSummary => ({
     id,
     title: 'node-1 ended',
     state: 'resolved',
@@ -95,13 +95,13 @@ t.test('an incident is marked until its recovery, and a rollout at its time', as
     ...overrides,
   });
   const incidents = [
-    incident(1, { recoveredMs: 12 }),
-    incident(2, { recoveredMs: 25 }),
-    incident(4, { state: 'ongoing' }),
+    buildIncident(1, { recoveredMs: 12 }),
+    buildIncident(2, { recoveredMs: 25 }),
+    buildIncident(4, { state: 'ongoing' }),
   ];
   const rollout = { timeMs: 30, kind: 'Deployment', namespace: 'shop', name: 'web', revision: 7 };
   t.strictSame(
-    marksOf(incidents, [rollout], { sinceMs: 15, untilMs: 100 }).map(({ fromMs, toMs, href }) => [
+    buildMarks(incidents, [rollout], { sinceMs: 15, untilMs: 100 }).map(({ fromMs, toMs, href }) => [
       fromMs,
       toMs,
       href,

@@ -28,8 +28,8 @@ async function startWebServer() {
   const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
   const authority = await createAuthority('test-ca', options);
   const subject = { commonName: 'dashboard-0', organizations: [], hosts: [host] };
-  const issued = await issueCertificate(authority, subject, options);
-  const sessions = createSessions(world, issued.keyPem);
+  const serverCertificate = await issueCertificate(authority, subject, options);
+  const sessions = createSessions(world, serverCertificate.keyPem);
   const page: Asset = {
     type: 'text/html',
     etag: '"1"',
@@ -40,7 +40,7 @@ async function startWebServer() {
   const webServer = await serveWeb({
     secure: { host, port: secure },
     plain: { host, port: plain },
-    tls: { ...issued, caPem: authority.certPem, identity: subject },
+    tls: { ...serverCertificate, caPem: authority.certPem, identity: subject },
     assets: new Map([['/index.html', page]]),
     sessions,
     proxy: {
@@ -48,15 +48,15 @@ async function startWebServer() {
       upgrade: () => {
         throw new TypeError('Invalid character in header content ["impersonate-user"]');
       },
-      leave: () => undefined,
+      disconnectFrom: () => undefined,
       close: () => undefined,
     },
     service: {
       handle: async (path, _body, visitor) => (path === 'session' ? { user: visitor.commonName } : undefined),
       upgrade: (_url, visitor, client) =>
         serveSocket(client, {
-          opened: (send) => void send(JSON.stringify({ user: visitor.commonName })),
-          message: () => {
+          onOpen: (send) => void send(JSON.stringify({ user: visitor.commonName })),
+          onMessage: () => {
             throw new TypeError('Cannot convert object to primitive value');
           },
           onClose: () => undefined,
@@ -65,10 +65,10 @@ async function startWebServer() {
     log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
   });
   t.teardown(() => webServer.close());
-  return { origin: `http://${host}:${plain}`, port: plain, mint: () => sessions.mint(admin) };
+  return { origin: `http://${host}:${plain}`, port: plain, mintToken: () => sessions.mintToken(admin) };
 }
 
-const { origin, port, mint } = await startWebServer();
+const { origin, port, mintToken } = await startWebServer();
 
 /** Exchanges a sign-in token for a session, as the dashboard UI does. */
 async function signIn(token: string): Promise<Response> {
@@ -86,13 +86,13 @@ const getSession = (headers: Record<string, string>) => fetch(`${origin}/dashboa
 t.test(
   'a browser that opens a sign-in link gets the dashboard and a bearer session, but no cookie',
   async (t) => {
-    const token = mint();
-    const opened = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
-    t.strictSame([opened.status, opened.headers.get('set-cookie')], [200, null]);
-    t.match(await opened.text(), '<title>kubelab</title>');
-    const login = await signIn(token);
-    t.equal(login.headers.get('set-cookie'), null);
-    const session = await sessionOf(login);
+    const token = mintToken();
+    const linkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
+    t.strictSame([linkResponse.status, linkResponse.headers.get('set-cookie')], [200, null]);
+    t.match(await linkResponse.text(), '<title>kubelab</title>');
+    const loginResponse = await signIn(token);
+    t.equal(loginResponse.headers.get('set-cookie'), null);
+    const session = await sessionOf(loginResponse);
     t.match(await (await getSession({ authorization: `Bearer ${session}` })).json(), {
       user: 'kubernetes-admin',
     });
@@ -101,12 +101,12 @@ t.test(
     const reusedLinkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
     t.match([reusedLinkResponse.status, await reusedLinkResponse.text()], [403, /This link has already been used/]);
     for (const body of ['', '{', 'null', '{"token":{}}']) {
-      const malformed = await fetch(`${origin}/dashboard/login`, {
+      const malformedResponse = await fetch(`${origin}/dashboard/login`, {
         method: 'POST',
         headers: { origin },
         body,
       });
-      t.equal(malformed.status, 403, body);
+      t.equal(malformedResponse.status, 403, body);
     }
     const headers = { origin, authorization: `Bearer ${session}` };
     await fetch(`${origin}/dashboard/logout`, { method: 'POST', headers });
@@ -115,7 +115,7 @@ t.test(
 );
 
 t.test('a non-browser client that follows a sign-in link gets a session cookie', async (t) => {
-  const response = await fetch(`${origin}/login?token=${mint()}`, { redirect: 'manual' });
+  const response = await fetch(`${origin}/login?token=${mintToken()}`, { redirect: 'manual' });
   t.equal(response.status, 303);
   const [cookie = ''] = (response.headers.get('set-cookie') ?? '').split(';');
   t.match(cookie, new RegExp(`^kubelab-${port}=`));
@@ -123,7 +123,7 @@ t.test('a non-browser client that follows a sign-in link gets a session cookie',
 });
 
 t.test('a WebSocket sends the session as a subprotocol, which the response does not repeat', async (t) => {
-  const session = await sessionOf(await signIn(mint()));
+  const session = await sessionOf(await signIn(mintToken()));
   const bearer = `base64url.bearer.authorization.k8s.io.${Buffer.from(session).toString('base64url')}`;
   const ws = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev', bearer], {
     origin,
@@ -153,7 +153,7 @@ t.test('malformed requests do not crash the server', async (t) => {
   t.match(await upgradeStatusLine('//'), / 401 /);
   t.match(await upgradeStatusLine('*'), / 400 /);
   t.match(await upgradeStatusLine('http://[/'), / 400 /);
-  const session = await sessionOf(await signIn(mint()));
+  const session = await sessionOf(await signIn(mintToken()));
   t.match(await upgradeStatusLine('/api/v1/pods?watch=1', `authorization: Bearer ${session}`), / 400 /);
   t.equal((await fetch(`${origin}//`)).status, 404);
   t.equal(

@@ -8,20 +8,20 @@ import {
 } from '@kubelab/api';
 import { Client, connectApiserver, Informer, watchableProcess } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { type MayChange, serveWire } from '@kubelab/wire';
+import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import type { Exchange } from './forward/contract.js';
 import { NetworkExchange } from './forward/exchange.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
-import { nameservers } from './forward/resolv-conf.js';
+import { parseNameservers } from './forward/resolv-conf.js';
 import { Publisher } from './publish/publisher.js';
 import { listenForQueries } from './server/listener.adapter.js';
 import { Responder } from './server/responder.js';
-import { informedObjects } from './zone/informed.js';
+import { objectsFromInformers } from './zone/informed.js';
 
 export interface DnsConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   /** The address for queries, by UDP and TCP. */
   readonly dnsListen: Address;
   /** The address at which others reach this server, if it listens on all addresses. */
@@ -31,7 +31,7 @@ export interface DnsConfig extends ComponentConfig {
   /** The address of the Service `kube-dns`. */
   readonly clusterIp: string;
   /** The other DNS servers behind the Service `kube-dns`. */
-  readonly peers: MayChange<Readonly<Record<string, Address>>>;
+  readonly peers: MaybeLive<Readonly<Record<string, Address>>>;
   /** The servers for names outside of the cluster, or the file that lists them. */
   readonly upstreams: readonly Address[] | { readonly resolvConf: string };
   /** The Unix socket of an HTTP CONNECT proxy through which upstream queries are sent. */
@@ -58,7 +58,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     slices: new Informer<EndpointSlice>(client, endpointSliceKind, { world, log }),
   };
   const allInformers = Object.values(informers);
-  const objects = informedObjects(informers);
+  const objects = objectsFromInformers(informers);
   const isSynced = () => allInformers.every((informer) => informer.synced);
   const responder = new Responder({
     ttlSeconds: timingsOf(world).dnsTtlSeconds,
@@ -126,7 +126,7 @@ async function upstreamsOf(
 ): Promise<readonly Address[]> {
   if (!('resolvConf' in upstreams)) return upstreams;
   const text = new TextDecoder().decode(await world.disk.readFile(upstreams.resolvConf));
-  return nameservers(text).filter(
+  return parseNameservers(text).filter(
     ({ host, port }) => host !== clusterIp && !(host === dnsListen.host && port === dnsListen.port),
   );
 }

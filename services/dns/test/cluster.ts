@@ -29,16 +29,16 @@ export function service(name: string, spec: ServiceSpec, namespace = 'shop'): Se
 }
 
 export function slice(
-  ofService: string,
+  serviceName: string,
   endpoints: readonly Endpoint[],
   ports: EndpointSlice['ports'] = [{ name: 'http', port: 8080, protocol: 'TCP' }],
   addressType = 'IPv4',
 ): EndpointSlice {
-  const labels = { [serviceNameLabel]: ofService };
+  const labels = { [serviceNameLabel]: serviceName };
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
-    metadata: { name: `${ofService}-${addressType.toLowerCase()}`, namespace: 'shop', labels },
+    metadata: { name: `${serviceName}-${addressType.toLowerCase()}`, namespace: 'shop', labels },
     addressType,
     endpoints: [...endpoints],
     ...(ports === undefined ? {} : { ports }),

@@ -14,7 +14,7 @@ import { type Response, tcpBytesMax, udpLimit, writeError, writeResponse } from 
 fc.configureGlobal({ seed: 1 });
 
 function encodeQuery(name: string, udpPayloadSize?: number): Buffer {
-  const option: ResourceRecord = {
+  const optRecord: ResourceRecord = {
     type: 'OPT',
     name: '.',
     udpPayloadSize: udpPayloadSize ?? 0,
@@ -29,7 +29,7 @@ function encodeQuery(name: string, udpPayloadSize?: number): Buffer {
     id: 7,
     flags: RECURSION_DESIRED | CHECKING_DISABLED,
     questions: [{ type: 'A', name }],
-    additionals: udpPayloadSize === undefined ? [] : [option],
+    additionals: udpPayloadSize === undefined ? [] : [optRecord],
   });
 }
 
@@ -40,7 +40,7 @@ function query(message: Buffer): Query {
 }
 
 type Sections = Pick<Response, 'answers' | 'authorities' | 'additionals'>;
-const none: Sections = { answers: [], authorities: [], additionals: [] };
+const noRecords: Sections = { answers: [], authorities: [], additionals: [] };
 const buildARecords = (name: string, count: number): ResourceRecord[] =>
   Array.from({ length: count }, (_, index) => ({
     type: 'A',
@@ -52,7 +52,7 @@ const buildARecords = (name: string, count: number): ResourceRecord[] =>
 /** Encodes a response to `message` with the given records, checks its size, and decodes it again. */
 function roundTrip(message: Buffer, records: Partial<Sections>, bytesMax?: number): DecodedPacket {
   const parsed = query(message);
-  const response = { rcode: rcodes.noError, isAuthoritative: true, ...none, ...records };
+  const response = { rcode: rcodes.noError, isAuthoritative: true, ...noRecords, ...records };
   const bytes = writeResponse(parsed, response, bytesMax ?? udpLimit(parsed));
   t.ok(bytes.length <= (bytesMax ?? udpLimit(parsed)));
   return decode(bytes);
@@ -85,9 +85,9 @@ t.test(
       t.equal(udpLimit(query(message)), bytes);
       const packet = roundTrip(message, { answers: buildARecords(name, 100) });
       t.equal(packet.flag_tc, true);
-      const option = clientBytesMax === undefined ? 0 : 11;
+      const optRecordBytes = clientBytesMax === undefined ? 0 : 11;
       // Subtract the header (12 bytes), the question's name, its type and class (4) and the OPT record.
-      const room = bytes - 12 - (name.length + 2) - 4 - option;
+      const room = bytes - 12 - (name.length + 2) - 4 - optRecordBytes;
       t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
     }
     const whole = roundTrip(encodeQuery(name), { answers: buildARecords(name, 100) }, tcpBytesMax);
@@ -161,7 +161,7 @@ t.test('random bytes never throw', async () => {
     const received = readQuery(message);
     if (received?.kind !== 'query') return true;
     const name = received.query.question.labels.join('.');
-    const records = { ...none, answers: buildARecords(name, 3) };
+    const records = { ...noRecords, answers: buildARecords(name, 3) };
     const response = { rcode: rcodes.noError, isAuthoritative: true, ...records };
     return writeResponse(received.query, response, udpLimit(received.query)).length > 0;
   };

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { Client, type InformerHandlers, type WatchProcess } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { LiveValue, type MayChange } from '@kubelab/wire';
+import { LiveValue, type MaybeLive } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { Publisher } from '../src/publish/publisher.js';
@@ -89,7 +89,7 @@ async function startBoth(api = new FakeApi()) {
     };
   };
   const peersOfDns0 = new LiveValue<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
-  const startPublisher = (name: string, peers: MayChange<Record<string, Address>>) => {
+  const startPublisher = (name: string, peers: MaybeLive<Record<string, Address>>) => {
     const world = simulation.world(name);
     const { client, services, slices } = api;
     const publisher = new Publisher({

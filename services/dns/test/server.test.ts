@@ -18,11 +18,11 @@ import { startUpstream } from './upstream.js';
 fc.configureGlobal({ seed: 1 });
 
 const world = createRealWorld({ host: 'dns-test' });
-const many = Array.from({ length: 100 }, (_, index) => ({ addresses: [`10.244.3.${index}`] }));
+const manyEndpoints = Array.from({ length: 100 }, (_, index) => ({ addresses: [`10.244.3.${index}`] }));
 const cluster = {
   ...shop,
   services: [...shop.services, service('many', { clusterIP: 'None' })],
-  slices: [...shop.slices, slice('many', many, [])],
+  slices: [...shop.slices, slice('many', manyEndpoints, [])],
 };
 
 interface Test {
@@ -224,9 +224,9 @@ t.test('DNS faults affect only the selected names', async (t) => {
 });
 
 t.test('a connection that cannot be accepted does not affect others', async (t) => {
-  const listening = t.capture(Server.prototype, 'listen', Server.prototype.listen);
+  const listenCalls = t.capture(Server.prototype, 'listen', Server.prototype.listen);
   const { address } = await startServer(t);
-  for (const { receiver } of listening())
+  for (const { receiver } of listenCalls())
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
   const [answer] = await queryTcp(address, [query('web.shop.svc.ZONE')]);
   t.match(answer, { rcode: 'NOERROR' });

@@ -51,7 +51,7 @@ export async function startUpstream(
     const [question] = decode(message).questions ?? [];
     queries.push(`${question?.name.toLowerCase()} ${question?.type}`);
   };
-  const { udp, tcp, port } = await listenOnBoth();
+  const { udp, tcp, port } = await listenOnUdpAndTcp();
   udp.on('message', (message, { port, address }) => {
     recordQuery(message);
     if (wrongFirst) udp.send(respond(message, { id: 1, address: '192.0.2.66' }), port, address);
@@ -76,7 +76,7 @@ export async function startUpstream(
  * Retries until a port is free for both protocols. A free UDP port may be in use for TCP, for example by a
  * connection of another test.
  */
-async function listenOnBoth() {
+async function listenOnUdpAndTcp() {
   for (;;) {
     const udp = createSocket('udp4').bind(0, '127.0.0.1');
     await once(udp, 'listening');

@@ -105,8 +105,8 @@ void runComponent({
       initialClusterToken: flags['initial-cluster-token'],
       waitForMembers: flags['wait-for-members'],
       remoteRestore: flags['remote-restore'],
-      listenClient: oneAddress('listen-client', flags['listen-client']),
-      advertiseClient: oneAddress('advertise-client', flags['advertise-client']),
+      listenClient: parseSingleAddress('listen-client', flags['listen-client']),
+      advertiseClient: parseSingleAddress('advertise-client', flags['advertise-client']),
       openBackend: createBackendOpener(world, flags.backend),
       electionTimeoutMs: flags['election-timeout'],
       electOnDisconnect: parseBoolean('elect-on-disconnect', flags['elect-on-disconnect']),
@@ -133,7 +133,7 @@ function parseBoolean(flag: string, text: string): boolean {
   throw new FlagError(`--${flag} must be true or false, not '${text}'`);
 }
 
-function oneAddress(flag: string, addresses: readonly Address[]): Address | undefined {
+function parseSingleAddress(flag: string, addresses: readonly Address[]): Address | undefined {
   if (addresses.length > 1) throw new Error(`--${flag} must be a single address`);
   return addresses[0];
 }

@@ -21,12 +21,12 @@ function newState(): StoreState {
   });
 }
 
-let index = 0;
+let appliedIndex = 0;
 
 function commitTxn(state: StoreState, operations: readonly Operation[], trace?: string): void {
   state.store.txn({ compare: [], success: operations, failure: [] }, trace);
-  index += 1;
-  state.finishBatch(index);
+  appliedIndex += 1;
+  state.finishBatch(appliedIndex);
 }
 
 const put = (key: string, value: string, lease = 0n): Operation => ({
@@ -61,14 +61,14 @@ function readOnlyFile(content: Buffer): DiskFile {
   };
 }
 
-const options = { skipHashCheck: false, clusterId: '1'.padStart(16, '0'), timers, nowMs: () => 0 };
+const loadOptions = { skipHashCheck: false, clusterId: '1'.padStart(16, '0'), timers, nowMs: () => 0 };
 
 async function roundTrip(state: StoreState): Promise<StoreState> {
   const { bytes: length, chunks } = await saveState(state, nextTurn);
   const database = await concatChunks(chunks);
   if (database.byteLength !== length)
     throw new Error(`${database.byteLength} bytes, ${length} were announced`);
-  return (await loadState(readOnlyFile(appendHash(database)), options)).state;
+  return (await loadState(readOnlyFile(appendHash(database)), loadOptions)).state;
 }
 
 /** Everything in a state: the keys at each readable revision, leases, users and alarms. */
@@ -94,7 +94,7 @@ const valueArbitrary = fc.oneof(
   { weight: 20, arbitrary: fc.string({ maxLength: 300 }) },
   { weight: 1, arbitrary: fc.integer({ min: 3_900, max: 20_000 }).map((length) => 'x'.repeat(length)) },
 );
-const latin1 = (input: string): string => Buffer.from(input).toString('latin1');
+const toLatin1 = (input: string): string => Buffer.from(input).toString('latin1');
 
 type Step = (state: StoreState) => void;
 
@@ -107,7 +107,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
         (state) => {
           const leaseId = state.lessor.exists(lease) ? lease : 0n;
           const trace = traced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
-          commitTxn(state, [put(latin1(key), latin1(value), leaseId)], trace);
+          commitTxn(state, [put(toLatin1(key), toLatin1(value), leaseId)], trace);
         },
     ),
   },
@@ -116,7 +116,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: keyArbitrary.map(
       (key): Step =>
         (state) => {
-          const range = { type: 'deleteRange', key: bytes(latin1(key)), rangeEnd: bytes('\0') } as const;
+          const range = { type: 'deleteRange', key: bytes(toLatin1(key)), rangeEnd: bytes('\0') } as const;
           commitTxn(state, [range, put('after', 'a delete')]);
         },
     ),
@@ -126,7 +126,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: keyArbitrary.map(
       (key): Step =>
         (state) =>
-          commitTxn(state, [{ type: 'deleteRange', key: bytes(latin1(key)) }]),
+          commitTxn(state, [{ type: 'deleteRange', key: bytes(toLatin1(key)) }]),
     ),
   },
   {
@@ -227,14 +227,14 @@ t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   commitTxn(state, [put('a', '1')]);
   const database = await concatChunks((await saveState(state, nextTurn)).chunks);
   const whole = appendHash(database);
-  await t.rejects(loadState(readOnlyFile(database), options), /no hash at its end/);
-  await t.rejects(loadState(readOnlyFile(whole.subarray(0, whole.byteLength - 512)), options), /is damaged/);
+  await t.rejects(loadState(readOnlyFile(database), loadOptions), /no hash at its end/);
+  await t.rejects(loadState(readOnlyFile(whole.subarray(0, whole.byteLength - 512)), loadOptions), /is damaged/);
   const corruptSnapshot = Buffer.from(whole);
   corruptSnapshot.writeUInt8(corruptSnapshot.readUInt8(9_000) ^ 1, 9_000);
-  await t.rejects(loadState(readOnlyFile(corruptSnapshot), options), /is damaged/);
-  const loaded = await loadState(readOnlyFile(database), { ...options, skipHashCheck: true });
-  t.equal(loaded.state.store.revision, 2);
-  await t.rejects(loadState(readOnlyFile(Buffer.alloc(0)), options), /no hash at its end/);
+  await t.rejects(loadState(readOnlyFile(corruptSnapshot), loadOptions), /is damaged/);
+  const loadResult = await loadState(readOnlyFile(database), { ...loadOptions, skipHashCheck: true });
+  t.equal(loadResult.state.store.revision, 2);
+  await t.rejects(loadState(readOnlyFile(Buffer.alloc(0)), loadOptions), /no hash at its end/);
 });
 
 t.test('a restore invalidates earlier tokens, and reports passwords that etcd hashed', async (t) => {
@@ -243,12 +243,12 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
   state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
   const saved = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
-  const loaded = await loadState(saved, options);
-  const secondLoad = await loadState(saved, options);
-  const otherClusterLoad = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
-  t.strictSame(loaded.usersNeedingPassword, ['root']);
-  t.equal(loaded.state.auth.enabled, true);
-  t.strictSame(loaded.state.auth.tokenKey, secondLoad.state.auth.tokenKey, 'each member has the same key');
-  t.notSame(loaded.state.auth.tokenKey, state.auth.tokenKey);
-  t.notSame(loaded.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
+  const loadResult = await loadState(saved, loadOptions);
+  const secondLoad = await loadState(saved, loadOptions);
+  const otherClusterLoad = await loadState(saved, { ...loadOptions, clusterId: '2'.padStart(16, '0') });
+  t.strictSame(loadResult.usersNeedingPassword, ['root']);
+  t.equal(loadResult.state.auth.enabled, true);
+  t.strictSame(loadResult.state.auth.tokenKey, secondLoad.state.auth.tokenKey, 'each member has the same key');
+  t.notSame(loadResult.state.auth.tokenKey, state.auth.tokenKey);
+  t.notSame(loadResult.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
 });

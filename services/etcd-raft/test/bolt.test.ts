@@ -15,10 +15,10 @@ fc.configureGlobal({ seed: 1 });
 
 type BucketContents = Readonly<Record<string, readonly (readonly [string, string])[]>>;
 
-const noTurn = async () => undefined;
+const neverYield = async () => undefined;
 
 async function writeDatabase(buckets: readonly BoltBucket[]): Promise<Buffer> {
-  const plan = await planBolt(buckets, noTurn);
+  const plan = await planBolt(buckets, neverYield);
   const bytes = Buffer.concat(Array.from(writeBolt(plan), (chunk) => Buffer.from(chunk)));
   if (bytes.byteLength !== plan.bytes)
     throw new Error(`${bytes.byteLength} bytes, ${plan.bytes} were planned`);
@@ -89,13 +89,13 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
   // Skip the two meta pages and the freelist. Kind 1 is a branch page.
   let page = 3;
   const childPages = new Set<number>();
-  const kinds = new Map<number, number>();
+  const kindByPage = new Map<number, number>();
   while (page * pageBytes < bytes.byteLength) {
     const pageOffset = page * pageBytes;
     t.equal(bytes.readBigUInt64LE(pageOffset), BigInt(page));
     const kind = bytes.readUInt16LE(pageOffset + 8);
     const elementCount = bytes.readUInt16LE(pageOffset + 10);
-    kinds.set(page, kind);
+    kindByPage.set(page, kind);
     if (kind === 1) {
       t.ok(elementCount >= 2, 'no branch with a single child: bbolt would not merge it');
       for (let index = 0; index < elementCount; index += 1) {
@@ -108,7 +108,7 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
   }
   t.equal(page * pageBytes, bytes.byteLength);
   // Only three pages have no parent: the root pages of the two buckets and of the root bucket.
-  t.equal([...kinds.keys()].filter((page) => !childPages.has(page)).length, 3);
+  t.equal([...kindByPage.keys()].filter((page) => !childPages.has(page)).length, 3);
 });
 
 t.test('random buckets survive a round trip', async (t) => {
@@ -201,17 +201,17 @@ t.test('checksums, page headers and the key size limit match bbolt; output is de
   t.equal(fnv64a(Buffer.from('')), 0xcbf29ce484222325n);
   t.equal(fnv64a(Buffer.from('foobar')), 0x85944171f73967e8n);
   const header = Buffer.alloc(16);
-  writePageHeader(header, 0, { page: 2 ** 33 + 1, kind: 2, elementCount: 3, overflow: 4 });
+  writePageHeader(header, 0, { page: 2 ** 33 + 1, kind: 2, elementCount: 3, overflowPages: 4 });
   t.equal(header.toString('hex'), '01000000020000000200030004000000');
   await t.rejects(
     writeDatabase([buildBucket('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]),
     /a key of 32769 bytes/,
   );
-  const once = createHash('sha256')
+  const firstHash = createHash('sha256')
     .update(await writeDatabase(buildBuckets({ a: [['k', 'v']] })))
     .digest('hex');
   const secondHash = createHash('sha256')
     .update(await writeDatabase(buildBuckets({ a: [['k', 'v']] })))
     .digest('hex');
-  t.equal(once, secondHash);
+  t.equal(firstHash, secondHash);
 });

@@ -23,10 +23,10 @@ function withCluster<T>(
 
 /** Kills the leader, and returns the time until another member leads. */
 async function measureFailoverMs(cluster: EtcdCluster, leader: string): Promise<number> {
-  const killedMs = cluster.simulation.nowMs;
+  const killedAtMs = cluster.simulation.nowMs;
   cluster.crash(leader);
   await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-  return cluster.simulation.nowMs - killedMs;
+  return cluster.simulation.nowMs - killedAtMs;
 }
 
 function statusReader(cluster: EtcdCluster, name: string): () => Promise<RaftMemberStatus> {

@@ -4,35 +4,35 @@ import t from 'tap';
 import { toEncodedRuns, makeEntries } from '../src/raft/entries.js';
 import { RaftLog } from '../src/raft/log.js';
 import type { Entry } from '../src/raft/types.js';
-import { LogPacker } from '../src/server/replication/log-packer.js';
+import { LogCompressor } from '../src/server/replication/log-packer.js';
 import { bytes, EtcdCluster, put, text } from './server/etcd-cluster.js';
 
 const logBase = { index: 0, term: 0 };
 /** Creates Raft log entries of 1 KiB each. A compressed block normally holds 128 to 512 such entries. */
-const kibEntries = (firstIndex: number, count: number) =>
+const makeKibEntries = (firstIndex: number, count: number) =>
   makeEntries(firstIndex, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
 
 function packedLog(recovered: readonly Entry[]) {
   const log = new RaftLog(logBase, recovered, recovered.length, recovered.length);
   let nowMs = 0;
-  const packer = new LogPacker({ monotonicMs: () => nowMs }, log);
+  const packer = new LogCompressor({ monotonicMs: () => nowMs }, log);
   /**
    * Appends and applies `addedKib` entries, runs the compressor once, and returns the index of the last
    * compressed entry.
    */
   const appendAndCompress = (addedKib: number) => {
-    log.append(kibEntries(log.lastIndex + 1, addedKib));
+    log.append(makeKibEntries(log.lastIndex + 1, addedKib));
     log.commit = log.lastIndex;
     log.applied = log.lastIndex;
     nowMs += 250;
-    packer.maybePack();
+    packer.maybeCompress();
     return log.packedIndex;
   };
   return { log, appendAndCompress };
 }
 
 t.test('recovered entries are compressed block by block, until none refers to the WAL segment', async (t) => {
-  const recovered = kibEntries(1, 1_030);
+  const recovered = makeKibEntries(1, 1_030);
   const { log, appendAndCompress } = packedLog(recovered);
   t.strictSame([0, 0, 0, 0].map(appendAndCompress), [512, 1_024, 1_030, 1_030]);
   const entries = log.entriesBetween(1, log.lastIndex);
@@ -72,7 +72,7 @@ t.test('a compressed log returns the same results as an uncompressed log', async
     if (packed.packedIndex >= packed.firstIndex) packedSteps += 1;
     const resultsOf = (log: RaftLog) => {
       const sent = Buffer.concat(toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
-      return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.indexKeeping(bytesMax), sent]);
+      return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.compactionIndexFor(bytesMax), sent]);
     };
     t.equal(resultsOf(packed), resultsOf(plain));
   }

@@ -2,7 +2,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import { RaftClock } from '../src/server/replication/raft-clock.js';
-import { createElectedGroup, deliverAll, members } from './raft-group.js';
+import { createElectedGroup, deliverAll, memberIds } from './raft-group.js';
 
 const electionTimeoutMs = 1_000;
 /** raft-group.ts uses ten ticks per election timeout. */
@@ -38,7 +38,7 @@ function withClock(raft: Raft, lateMs = 0) {
 function createFollower(): Raft {
   const rafts = createElectedGroup();
   deliverAll(rafts);
-  const raft = rafts.find(({ id }) => id === members[1]);
+  const raft = rafts.find(({ id }) => id === memberIds[1]);
   if (raft === undefined) throw new Error('no follower');
   return raft;
 }

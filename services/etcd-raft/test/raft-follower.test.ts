@@ -4,7 +4,7 @@ import t from 'tap';
 import type { MessageBody } from '../src/raft/core.js';
 import type { Raft } from '../src/raft/raft.js';
 import type { Entry, RaftConfig } from '../src/raft/types.js';
-import { entriesWithTerms, makeEntry, member, members, receive, sentBy, tick, votersOf } from './raft-group.js';
+import { entriesWithTerms, makeEntry, createMember, memberIds, receive, sentBy, tick, votersOf } from './raft-group.js';
 
 const heartbeat = { type: 'heartbeat', commit: 0, round: 1 } as const;
 const preVote = { type: 'preVote', lastIndex: 3, lastTerm: 2 } as const;
@@ -18,7 +18,7 @@ const appendMessage = (prevIndex: number, prevTerm: number, entries: Entry[] = [
  */
 function restarted(config: Partial<RaftConfig> = {}): Raft {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
-  return member('b', { hardState, entries: entriesWithTerms(1, 2, 2), config: { random: () => 0.5, ...config } });
+  return createMember('b', { hardState, entries: entriesWithTerms(1, 2, 2), config: { random: () => 0.5, ...config } });
 }
 
 function createFollower(config: Partial<RaftConfig> = {}): Raft {
@@ -233,17 +233,17 @@ t.test('the commit index is written with entries, a term or a configuration, but
 t.test('while a snapshot is restored, a member neither writes, applies nor campaigns', async (t) => {
   const raft = createFollower();
   raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [makeEntry(4, 2, '')], 1) });
-  t.strictSame([raft.leaderHeard('c', 1), raft.leaderHeard('c', 3)], [false, true]);
+  t.strictSame([raft.onSnapshotOffer('c', 1), raft.onSnapshotOffer('c', 3)], [false, true]);
   raft.beginRestore();
   const { entries, committed } = raft.takeReady(true);
   t.strictSame([entries, committed], [[], []]);
   for (const message of [appendMessage(4, 2), { type: 'commit', commit: 3 }, { type: 'timeoutNow' }] as const)
     t.strictSame(receive(raft, 'c', message), []);
   t.strictSame([tick(raft, 15), raft.log.commit, raft.ticksUntilDue], [[], 1, 10]);
-  const configuration = votersOf(...members, 'd');
+  const configuration = votersOf(...memberIds, 'd');
   raft.restored({ index: 9, term: 3, configuration });
   t.strictSame([raft.hasReady(true), raft.configuration, raft.ticksUntilDue], [false, configuration, 1]);
-  raft.leaderHeard('c', 3);
+  raft.onSnapshotOffer('c', 3);
   raft.acknowledgeSnapshot(9);
   t.strictSame([sentBy(raft), raft.ticksUntilDue], [['b -> c appendReply term=3 match=9'], 15]);
 });
@@ -252,7 +252,7 @@ t.test('a member without a leader refuses reads and transfers, and sends nothing
   const raft = restarted();
   raft.acknowledgeSnapshot(3);
   t.strictSame(
-    [raft.readIndex(1), raft.transferLeadership('a'), raft.isSpare('a')],
+    [raft.readIndex(1), raft.transferLeadership('a'), raft.canCommitWithout('a')],
     [false, 'notLeader', false],
   );
   t.strictSame(sentBy(raft), []);

@@ -8,7 +8,7 @@ import { Raft } from '../src/raft/raft.js';
 import type { Entry, HardState, RaftConfig, RaftMessage, ReadState } from '../src/raft/types.js';
 import { describeMessage } from './raft-script-text.js';
 
-export const members = ['a', 'b', 'c'];
+export const memberIds = ['a', 'b', 'c'];
 const initialHardState: HardState = { term: 0, votedFor: undefined, commit: 0 };
 export const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 export const makeEntry = (index: number, term: number, text: string): Entry => ({
@@ -35,7 +35,7 @@ export interface MemberOptions {
  * Creates a Raft member. Election timeouts increase in alphabetical order of `id`, so member a campaigns
  * first.
  */
-export function member(id: string, options: MemberOptions = {}): Raft {
+export function createMember(id: string, options: MemberOptions = {}): Raft {
   const log = new RaftLog({ index: 0, term: 0 }, options.entries ?? [], 0);
   return new Raft(
     {
@@ -51,7 +51,7 @@ export function member(id: string, options: MemberOptions = {}): Raft {
     {
       hardState: options.hardState ?? initialHardState,
       log,
-      configuration: options.configuration ?? votersOf(...members),
+      configuration: options.configuration ?? votersOf(...memberIds),
     },
   );
 }
@@ -94,7 +94,7 @@ export function deliverAll(
 }
 
 /** Ticks all members and delivers their messages, `ticks` times. */
-export function live(
+export function runTicks(
   rafts: readonly Raft[],
   ticks: number,
   isDelivered?: (message: RaftMessage) => boolean,
@@ -107,7 +107,7 @@ export function live(
 
 /** A group in which `a` leads. */
 export function createElectedGroup(config: Partial<RaftConfig> = {}): Raft[] {
-  const rafts = members.map((name) => member(name, { config }));
+  const rafts = memberIds.map((name) => createMember(name, { config }));
   for (let tick = 0; tick < 10; tick += 1) rafts[0]?.tick();
   deliverAll(rafts);
   return rafts;

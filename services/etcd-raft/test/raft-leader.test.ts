@@ -4,7 +4,7 @@ import t from 'tap';
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
 import { type RaftConfig, raftLimits } from '../src/raft/types.js';
-import { bytes, proposeChange, member, processReady, receive, sentBy, tick, votersOf } from './raft-group.js';
+import { bytes, proposeChange, createMember, processReady, receive, sentBy, tick, votersOf } from './raft-group.js';
 
 const withLearner = { ...votersOf('a', 'b', 'c'), learners: ['d'] };
 const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
@@ -14,8 +14,8 @@ const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
  * The leader of term 1, with the voters b and c and the learner d. The members in `responding` have
  * acknowledged the leader's first entry.
  */
-function leader(responding = 'bcd', config: Partial<RaftConfig> = {}): Raft {
-  const raft = member('a', { config, configuration: withLearner });
+function createLeader(responding = 'bcd', config: Partial<RaftConfig> = {}): Raft {
+  const raft = createMember('a', { config, configuration: withLearner });
   receive(raft, 'b', { type: 'timeoutNow' });
   receive(raft, 'b', { type: 'requestVoteReply', granted: true });
   for (const from of responding) acknowledge(raft, from, 1);
@@ -28,7 +28,7 @@ function propose(raft: Raft, count = 1): string[] {
 }
 
 t.test('proposals are refused while too much data is uncommitted', async (t) => {
-  const raft = leader();
+  const raft = createLeader();
   t.strictSame(raft.append([new Uint8Array(raftLimits.uncommittedBytesMax - 1)]), { first: 2, term: 1 });
   t.equal(raft.append([bytes('x'), bytes('y')]), 'tooMuch');
   t.strictSame(raft.append([bytes('x')]), { first: 3, term: 1 });
@@ -50,22 +50,22 @@ t.test('a membership change is refused if members needed for the new quorum do n
   ];
   for (const [responding, type, id, isAccepted] of cases)
     t.strictSame(
-      proposeChange(leader(responding), { type, id }),
+      proposeChange(createLeader(responding), { type, id }),
       isAccepted ? { first: 2, term: 1 } : 'unhealthy',
       `${type} ${id} with ${responding}`,
     );
   const addVoterE = { type: 'addVoter', id: 'e' } as const;
   t.match(
-    proposeChange(leader('b'), addVoterE, { type: 'remove', id: 'c' }),
+    proposeChange(createLeader('b'), addVoterE, { type: 'remove', id: 'c' }),
     { first: 2 },
     'an unresponsive voter is replaced',
   );
-  t.equal(proposeChange(leader('b'), addVoterE, { type: 'remove', id: 'd' }), 'unhealthy');
-  t.equal(proposeChange(leader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(proposeChange(createLeader('b'), addVoterE, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(proposeChange(createLeader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
 });
 
 t.test('a learner can be promoted when it is at most five entries behind', async (t) => {
-  const raft = leader();
+  const raft = createLeader();
   const promote = () => proposeChange(raft, { type: 'promote', id: 'd' }, { type: 'addLearner', id: 'e' });
   propose(raft, 6);
   t.equal(promote(), 'learnerNotReady');
@@ -74,7 +74,7 @@ t.test('a learner can be promoted when it is at most five entries behind', async
 });
 
 t.test('leadership goes only to a voter with the whole log (dissertation, 3.10)', async (t) => {
-  const raft = leader();
+  const raft = createLeader();
   t.strictSame(
     [...'adx'].map((to) => raft.transferLeadership(to)),
     ['ok', 'badTransferee', 'badTransferee'],
@@ -93,7 +93,7 @@ t.test('leadership goes only to a voter with the whole log (dissertation, 3.10)'
 });
 
 t.test('a leader wakes up for heartbeats, the quorum check and the end of a transfer', async (t) => {
-  const raft = leader();
+  const raft = createLeader();
   raft.setTicks({ electionTicks: 10, heartbeatTicks: 4 });
   raft.transferLeadership('b');
   tick(raft, 1);
@@ -117,7 +117,7 @@ t.test('only replies from voters count for check-quorum, and a new voter gets ti
     [(raft) => raft.applyConfiguration(votersOf('a', 'e')), 'leader'],
   ];
   for (const [action, role] of cases) {
-    const raft = leader('');
+    const raft = createLeader('');
     action(raft);
     raft.setDiskStalled(false);
     tick(raft, 10);
@@ -130,20 +130,20 @@ t.test('heartbeats request replies twice per election timeout, or every time if 
    * Returns the round numbers of the next seven heartbeats, one digit each. Followers reply once per round.
    */
   const roundsOf = (raft: Raft) => Array.from({ length: 7 }, () => tick(raft, 1).at(-1)?.at(-1)).join('');
-  t.equal(roundsOf(leader()), '1111122');
-  const leaderWithProposal = leader();
+  t.equal(roundsOf(createLeader()), '1111122');
+  const leaderWithProposal = createLeader();
   propose(leaderWithProposal);
-  for (const raft of [leaderWithProposal, leader('b'), leader('bcd', { leaseMs: 900 })])
+  for (const raft of [leaderWithProposal, createLeader('b'), createLeader('bcd', { leaseMs: 900 })])
     t.equal(roundsOf(raft), '1234567');
 });
 
 t.test('a commit can omit a follower if enough other voters are at least as up to date', async (t) => {
-  const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.isSpare(id)).join('');
+  const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.canCommitWithout(id)).join('');
   t.strictSame(
-    ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(leader(responding))),
+    ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(createLeader(responding))),
     ['cd', 'cd', 'bd', 'cd'],
   );
-  const raft = leader();
+  const raft = createLeader();
   raft.transferLeadership('c');
   t.equal(sparesOf(raft), 'd');
   const unsafe: Configuration[] = [{ ...withLearner, votersOutgoing: ['a'] }, votersOf('b', 'c', 'd')];
@@ -154,7 +154,7 @@ t.test('a commit can omit a follower if enough other voters are at least as up t
 });
 
 t.test('a read needs a commit of this term, and a heartbeat sent after it (dissertation, 6.4)', async (t) => {
-  const raft = leader('');
+  const raft = createLeader('');
   const requestRead = (context: number) => receive(raft, 'c', { type: 'readIndex', context });
   const confirmRound = (round: number) => receive(raft, 'b', { type: 'heartbeatReply', round });
   t.strictSame(requestRead(1), []);
@@ -168,7 +168,7 @@ t.test('a read needs a commit of this term, and a heartbeat sent after it (disse
 });
 
 t.test('the number of waiting reads is limited', async (t) => {
-  const raft = leader('');
+  const raft = createLeader('');
   const results = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, context) => raft.readIndex(context));
   t.equal(results.indexOf(false), raftLimits.pendingReadsMax);
 });
@@ -182,7 +182,7 @@ t.test('a lease starts when the confirmed heartbeat was sent, and a transfer inv
     [3, 300, 'b', []],
   ] as const) {
     let nowMs = 0;
-    const raft = leader('bcd', { leaseMs: 900, nowMs: () => nowMs });
+    const raft = createLeader('bcd', { leaseMs: 900, nowMs: () => nowMs });
     for (nowMs of [100, 200, 300]) tick(raft, 1);
     nowMs = readAtMs;
     receive(raft, 'b', { type: 'heartbeatReply', round });
@@ -196,7 +196,7 @@ t.test('a lease starts when the confirmed heartbeat was sent, and a transfer inv
 });
 
 t.test('a follower gets one snapshot at a time, and none while it is unresponsive', async (t) => {
-  const raft = leader('b');
+  const raft = createLeader('b');
   const snapshotsAfter = (action: () => unknown) => {
     action();
     return processReady(raft).snapshotsWanted;

@@ -48,7 +48,7 @@ t.test('a slice respects the byte and entry limits, but has at least one entry',
 t.test('compaction and a snapshot reset update the last term and the byte counts', async (t) => {
   const log = new RaftLog(emptyBase, entriesWithTerms(1, 2, 3, 3), 4, 4);
   t.strictSame(
-    [0, 3, 4, 7, 8].map((bytes) => log.indexKeeping(bytes)),
+    [0, 3, 4, 7, 8].map((bytes) => log.compactionIndexFor(bytes)),
     [4, 3, 2, 1, 0],
   );
   for (const index of [1, 2, 1]) log.compact(index);

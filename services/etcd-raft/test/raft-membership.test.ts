@@ -6,10 +6,10 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { memberById, bytes, proposeChange, createElectedGroup, live, member, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, createElectedGroup, runTicks, createMember, votersOf } from './raft-group.js';
 
-const joiner = (id: string) =>
-  member(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
+const createJoiningMember = (id: string) =>
+  createMember(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
 const configurationOf = (raft: Raft) => {
   const { voters, votersOutgoing, learners } = raft.configuration;
   return { voters: voters.join(''), outgoing: votersOutgoing.join(''), learners: learners.join('') };
@@ -52,27 +52,27 @@ t.test('invalid changes are refused', async (t) => {
 t.test('in a joint configuration, decisions need both majorities', async (t) => {
   const quorum = new Quorum({ voters: ['a', 'd', 'e'], votersOutgoing: ['a', 'b', 'c'], learners: ['l'] });
   const votes =
-    (yes: string, no = '') =>
+    (yes: string, refusingIds = '') =>
     (id: string) =>
-      yes.includes(id) ? true : no.includes(id) ? false : undefined;
-  t.equal(quorum.outcome(votes('abc')), 'open');
-  t.equal(quorum.outcome(votes('ade')), 'open');
-  t.equal(quorum.outcome(votes('abd')), 'won');
-  t.equal(quorum.outcome(votes('a', 'de')), 'lost');
-  const levels: Record<string, number> = { a: 9, b: 5, c: 1, d: 7, e: 2, l: 9 };
+      yes.includes(id) ? true : refusingIds.includes(id) ? false : undefined;
+  t.equal(quorum.voteOutcome(votes('abc')), 'open');
+  t.equal(quorum.voteOutcome(votes('ade')), 'open');
+  t.equal(quorum.voteOutcome(votes('abd')), 'won');
+  t.equal(quorum.voteOutcome(votes('a', 'de')), 'lost');
+  const matchIndexes: Record<string, number> = { a: 9, b: 5, c: 1, d: 7, e: 2, l: 9 };
   t.equal(
-    quorum.reached((id) => levels[id] ?? 0),
+    quorum.reached((id) => matchIndexes[id] ?? 0),
     5,
   );
 });
 
 t.test('a change that could lose the quorum is refused while a voter does not respond', async (t) => {
-  const rafts = [...createElectedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), createJoiningMember('d')];
   const a = memberById(rafts, 'a');
-  live(rafts, 1);
+  runTicks(rafts, 1);
   proposeChange(a, { type: 'addLearner', id: 'd' });
   const runWithout = (unresponsive: string) =>
-    live(rafts, 30, ({ from, to }) => !unresponsive.includes(from) && !unresponsive.includes(to));
+    runTicks(rafts, 30, ({ from, to }) => !unresponsive.includes(from) && !unresponsive.includes(to));
   const propose = (type: 'addVoter' | 'promote' | 'remove', id: string) => proposeChange(a, { type, id });
   runWithout('c');
   t.equal(propose('addVoter', 'e'), 'unhealthy');
@@ -85,44 +85,44 @@ t.test('a change that could lose the quorum is refused while a voter does not re
 });
 
 t.test('a leader refuses membership changes until it has committed an entry', async (t) => {
-  const rafts = ['a', 'b', 'c'].map((name) => member(name));
-  live(rafts, 10, ({ type }) => type !== 'appendReply');
+  const rafts = ['a', 'b', 'c'].map((name) => createMember(name));
+  runTicks(rafts, 10, ({ type }) => type !== 'appendReply');
   const a = memberById(rafts, 'a');
   t.equal(a.role, 'leader');
   t.equal(proposeChange(a, { type: 'remove', id: 'b' }), 'changing');
-  live(rafts, 1);
+  runTicks(rafts, 1);
   t.match(proposeChange(a, { type: 'remove', id: 'b' }), { term: 1 });
 });
 
 t.test('a learner replicates the log, but becomes a voter only when it is promoted', async (t) => {
-  const rafts = [...createElectedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), createJoiningMember('d')];
   const a = memberById(rafts, 'a');
   t.match(proposeChange(a, { type: 'addLearner', id: 'd' }), { term: 1 });
-  live(rafts, 3);
+  runTicks(rafts, 3);
   t.strictSame(configurationOf(memberById(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
   t.equal(memberById(rafts, 'd').log.commit, a.log.commit);
   a.append([bytes('x')]);
   const previousCommit = a.log.commit;
-  live([a, memberById(rafts, 'd')], 1);
+  runTicks([a, memberById(rafts, 'd')], 1);
   t.equal(a.log.commit, previousCommit, 'a leader and a learner are not a majority');
-  live(rafts, 2);
+  runTicks(rafts, 2);
   t.match(proposeChange(a, { type: 'promote', id: 'd' }), { term: 1 });
-  live(rafts, 2);
+  runTicks(rafts, 2);
   t.strictSame(configurationOf(a), { voters: 'abcd', outgoing: '', learners: '' });
 });
 
 t.test('a learner that is too far behind is not promoted', async (t) => {
-  const rafts = [...createElectedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), createJoiningMember('d')];
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'addLearner', id: 'd' });
-  live(rafts, 3);
+  runTicks(rafts, 3);
   a.append(Array.from({ length: 9 }, () => bytes('x')));
-  live(rafts.slice(0, 3), 1);
+  runTicks(rafts.slice(0, 3), 1);
   t.equal(proposeChange(a, { type: 'promote', id: 'd' }), 'learnerNotReady');
 });
 
 t.test('a learner never campaigns', async (t) => {
-  const learner = member('d', { configuration: { ...votersOf('a', 'b', 'c'), learners: ['d'] } });
+  const learner = createMember('d', { configuration: { ...votersOf('a', 'b', 'c'), learners: ['d'] } });
   for (let tick = 0; tick < 50; tick += 1) learner.tick();
   t.strictSame([learner.role, learner.term], ['follower', 0]);
 });
@@ -135,23 +135,23 @@ t.test('a membership change is refused while another is pending', async (t) => {
 });
 
 t.test('a replacement enters a joint configuration, and leaves it automatically', async (t) => {
-  const rafts = [...createElectedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), createJoiningMember('d')];
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
-  live(rafts, 6);
+  runTicks(rafts, 6);
   for (const id of ['a', 'b', 'd'])
     t.strictSame(configurationOf(memberById(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
 });
 
 t.test('a new leader completes a joint configuration change that its predecessor started', async (t) => {
-  const rafts = [...createElectedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), createJoiningMember('d')];
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   // The leader stops responding as soon as another member has applied the joint configuration.
   for (let tick = 0; tick < 6 && memberById(rafts, 'b').configuration.votersOutgoing.length === 0; tick += 1)
-    live(rafts, 1);
+    runTicks(rafts, 1);
   const otherMembers = rafts.filter((raft) => raft.id !== 'a');
-  live(otherMembers, 40);
+  runTicks(otherMembers, 40);
   const leader = otherMembers.find((raft) => raft.role === 'leader');
   t.ok(leader !== undefined);
   t.strictSame(configurationOf(memberById(rafts, 'b')).outgoing, '');
@@ -162,12 +162,12 @@ t.test('a removed leader steps down when its removal is committed, and another i
   const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'remove', id: 'a' });
-  live(rafts, 25);
+  runTicks(rafts, 25);
   t.not(a.role, 'leader');
   const otherMembers = rafts.slice(1);
   t.equal(otherMembers.filter((raft) => raft.role === 'leader').length, 1);
   t.strictSame(configurationOf(memberById(rafts, 'b')), { voters: 'bc', outgoing: '', learners: '' });
-  live(rafts, 40);
+  runTicks(rafts, 40);
   t.ok(
     otherMembers.every((raft) => raft.term <= 3),
     'the removed member does not disrupt the others',
@@ -178,13 +178,13 @@ t.test('a member with a committed but unapplied configuration does not campaign'
   const rafts = createElectedGroup();
   const [a, b] = [memberById(rafts, 'a'), memberById(rafts, 'b')];
   proposeChange(a, { type: 'remove', id: 'c' });
-  live(rafts, 2);
+  runTicks(rafts, 2);
   t.strictSame(configurationOf(b).voters, 'ab');
-  const late = member('b', {
+  const laggingMember = createMember('b', {
     hardState: { term: 1, votedFor: undefined, commit: 2 },
     entries: [...b.log.entriesBetween(1, 2)],
   });
-  late.step({ type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 2, round: 1 });
-  for (let tick = 0; tick < 30; tick += 1) late.tick();
-  t.equal(late.role, 'follower');
+  laggingMember.step({ type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 2, round: 1 });
+  for (let tick = 0; tick < 30; tick += 1) laggingMember.tick();
+  t.equal(laggingMember.role, 'follower');
 });

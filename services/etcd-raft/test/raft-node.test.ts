@@ -21,7 +21,7 @@ const tlsOf = (commonName: string): TlsMaterial => ({
 });
 
 /** A state machine that records what it applied. Its size is that of its entries. */
-class Journal implements StateMachine {
+class RecordingStateMachine implements StateMachine {
   lines: string[] = [];
   configuration: Configuration | undefined;
   readonly durable = undefined;
@@ -50,7 +50,7 @@ class Journal implements StateMachine {
 
 interface RunningMember {
   readonly node: RaftNode;
-  readonly journal: Journal;
+  readonly journal: RecordingStateMachine;
 }
 
 /** A Raft cluster with simulated time, disks and network. Each member's host name is also its id. */
@@ -64,7 +64,7 @@ class Group {
     this.#log = log;
   }
 
-  async start(id: string, initial: readonly string[]): Promise<RunningMember> {
+  async start(id: string, initialVoters: readonly string[]): Promise<RunningMember> {
     const world = this.simulation.world(id);
     const telemetry = silentTelemetry(world, 'etcd-raft', id);
     const context = {
@@ -78,15 +78,15 @@ class Group {
       { name, address: { host: name, port } },
     ]);
     transport.setPeers(new Map(peers));
-    const journal = new Journal();
-    const configuration = { voters: initial, votersOutgoing: [], learners: [] };
+    const journal = new RecordingStateMachine();
+    const configuration = { voters: initialVoters, votersOutgoing: [], learners: [] };
     const { node, receiver } = await startRaftNode(world, {
       id,
       dataDirectory: '/data',
       stateMachine: journal,
       transport,
       telemetry: context.telemetry,
-      bootstrap: initial.length > 0 ? { configuration, context: Buffer.from('begin') } : undefined,
+      bootstrap: initialVoters.length > 0 ? { configuration, context: Buffer.from('begin') } : undefined,
       electionTimeoutMs: 300,
       heartbeatIntervalMs: 50,
       leaseReads: false,
@@ -299,12 +299,12 @@ t.test('snapshots of a large state are written in proportion to new data', async
     const initialSnapshots = await listSnapshots();
     await propose(group, 16, 400_000);
     while ((await listSnapshots()).length === initialSnapshots.length) await group.wait(10);
-    const large = await listSnapshots();
+    const largeSnapshots = await listSnapshots();
     await propose(group, 100);
     await group.wait(1_000);
-    t.strictSame(await listSnapshots(), large, 'a hundred small entries cause no snapshot');
+    t.strictSame(await listSnapshots(), largeSnapshots, 'a hundred small entries cause no snapshot');
     await propose(group, 16, 400_000);
-    while ((await listSnapshots()).at(-1) === large.at(-1)) await group.wait(10);
+    while ((await listSnapshots()).at(-1) === largeSnapshots.at(-1)) await group.wait(10);
   });
 });
 

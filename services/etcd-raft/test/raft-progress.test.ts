@@ -3,31 +3,31 @@ import { Progress } from '../src/raft/progress.js';
 import { raftLimits } from '../src/raft/types.js';
 
 /**
- * Creates a Raft leader's `Progress` for a follower that has acknowledged entry 5. `messages` more
+ * Creates a Raft leader's `Progress` for a follower that has acknowledged entry 5. `messageCount` more
  * AppendEntries, with one entry each, are in flight.
  */
-function replicating(messages: number, bytes = 1): Progress {
+function replicating(messageCount: number, bytes = 1): Progress {
   const progress = new Progress(6, true);
   progress.recordAck(5);
-  for (let count = 0; count < messages; count += 1) progress.sent(progress.next, 1, bytes);
+  for (let count = 0; count < messageCount; count += 1) progress.sent(progress.next, 1, bytes);
   return progress;
 }
 const stateOf = ({ state, match, next, inflight, paused }: Progress) =>
   `${state} match=${match} next=${next} inflight=${inflight}${paused ? ' paused' : ''}`;
 
 t.test('a full in-flight window pauses replication until the follower replies', async (t) => {
-  for (const [messages, bytes] of [
+  for (const [messageCount, bytes] of [
     [raftLimits.inflightMessagesMax, 1],
     [4, raftLimits.inflightBytesMax / 4],
   ] as const) {
-    const progress = replicating(messages, bytes);
+    const progress = replicating(messageCount, bytes);
     t.ok(progress.paused);
     progress.recordAck(6);
     t.notOk(progress.paused);
     progress.sent(progress.next, 1, bytes);
     progress.recordHeartbeatAck();
     progress.recordHeartbeatAck();
-    t.strictSame([progress.paused, progress.inflight], [false, messages - 1], 'room for one message');
+    t.strictSame([progress.paused, progress.inflight], [false, messageCount - 1], 'room for one message');
     progress.sent(progress.next, 1, bytes);
     progress.rejected(9, 6);
     progress.recordAck(6);
@@ -71,10 +71,10 @@ t.test('during a snapshot, only a new acknowledgement resumes replication', asyn
 });
 
 t.test('a follower is active from its first acknowledgement until it misses a quorum check', async (t) => {
-  t.notOk(new Progress(1, true).isThere);
+  t.notOk(new Progress(1, true).isResponsive);
   const progress = replicating(0);
   for (const expected of [true, true, false]) {
-    t.equal(progress.isThere, expected);
+    t.equal(progress.isResponsive, expected);
     progress.quorumChecked();
   }
 });

@@ -4,7 +4,7 @@
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
-import { memberById, bytes, proposeChange, makeEntry, member, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, makeEntry, createMember, votersOf } from './raft-group.js';
 import type { ScriptGroup } from './raft-script-group.js';
 import { describeState } from './raft-script-text.js';
 
@@ -25,7 +25,7 @@ const commands: Readonly<Record<string, Command>> = {
     });
     const hardState = { term: Number(term), votedFor: undefined, commit: 0 };
     const configuration = votersOf(...(voters?.split(',') ?? ids));
-    for (const id of ids) group.rafts.push(member(id, { hardState, entries, configuration }));
+    for (const id of ids) group.rafts.push(createMember(id, { hardState, entries, configuration }));
   },
   tick(group, ids, { times = '1' }) {
     for (const id of ids)
@@ -38,8 +38,8 @@ const commands: Readonly<Record<string, Command>> = {
       });
   },
   deliver(group, _args, { hops }) {
-    for (let hop = 0; hop < Number(hops ?? hopsMax) && !group.isQuiet; hop += 1) group.deliverHop();
-    if (hops === undefined && !group.isQuiet) throw new Error(`messages are in flight after ${hopsMax} hops`);
+    for (let hop = 0; hop < Number(hops ?? hopsMax) && !group.isNetworkIdle; hop += 1) group.deliverHop();
+    if (hops === undefined && !group.isNetworkIdle) throw new Error(`messages are in flight after ${hopsMax} hops`);
   },
   partition(group, ids) {
     group.partitioned = ids;

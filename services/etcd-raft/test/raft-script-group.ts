@@ -19,7 +19,7 @@ export class ScriptGroup {
   readonly rafts: Raft[] = [];
   /** Members that are cut off from the rest. They still reach each other. */
   partitioned: readonly string[] = [];
-  #inFlight: (RaftMessage | SnapshotMessage)[] = [];
+  #inFlightMessages: (RaftMessage | SnapshotMessage)[] = [];
   #output: string[] = [];
 
   print(line: string): void {
@@ -36,20 +36,20 @@ export class ScriptGroup {
     const previousState = describeState(raft);
     input(raft);
     const { messages, snapshotsWanted, readStates } = processReady(raft);
-    this.#inFlight.push(...messages, ...snapshotsWanted.map((to) => snapshotOf(raft, to)));
+    this.#inFlightMessages.push(...messages, ...snapshotsWanted.map((to) => snapshotOf(raft, to)));
     const changes = describeState(raft).filter((part) => !previousState.includes(part));
     if (changes.length > 0) this.print(`  ${id}: ${changes.join(' ')}`);
     for (const { context, index } of readStates)
       this.print(`  ${id}: read ${context} may be answered at index ${index}`);
   }
 
-  get isQuiet(): boolean {
-    return this.#inFlight.length === 0;
+  get isNetworkIdle(): boolean {
+    return this.#inFlightMessages.length === 0;
   }
 
   /** Delivers the messages that are in flight. The replies stay in flight. */
   deliverHop(): void {
-    for (const message of this.#inFlight.splice(0)) {
+    for (const message of this.#inFlightMessages.splice(0)) {
       const isLost = this.partitioned.includes(message.from) !== this.partitioned.includes(message.to);
       const text = message.type === 'snapshot' ? describeSnapshot(message) : describeMessage(message);
       this.print(isLost ? `${text} (lost)` : text);
@@ -62,7 +62,7 @@ export class ScriptGroup {
   #deliverSnapshot({ from, to, term, metadata }: SnapshotMessage, isLost: boolean): void {
     let receivedIndex: number | undefined;
     this.applyInput(to, (raft) => {
-      if (isLost || !raft.leaderHeard(from, term)) return;
+      if (isLost || !raft.onSnapshotOffer(from, term)) return;
       if (metadata.index > raft.log.commit) {
         raft.beginRestore();
         raft.restored(metadata);

@@ -8,7 +8,7 @@ import type { Entry, RaftMessage } from '../src/raft/types.js';
  */
 
 const position = (index: number, term: number) => `${index}@${term}`;
-const listOf = (entries: readonly Entry[]) => entries.map(({ index, term }) => position(index, term));
+const formatPositions = (entries: readonly Entry[]) => entries.map(({ index, term }) => position(index, term));
 
 export function describeMessage(message: RaftMessage): string {
   const { from, to, type, term } = message;
@@ -26,7 +26,7 @@ function formatFields(message: RaftMessage): string {
       return message.granted ? 'granted' : 'refused';
     case 'appendEntries': {
       const { prevIndex, prevTerm, entries, commit } = message;
-      return `prev=${position(prevIndex, prevTerm)} [${listOf(entries).join(' ')}] commit=${commit}`;
+      return `prev=${position(prevIndex, prevTerm)} [${formatPositions(entries).join(' ')}] commit=${commit}`;
     }
     case 'appendReply':
       return message.ok
@@ -55,7 +55,7 @@ function formatFields(message: RaftMessage): string {
  */
 export function describeState({ role, term, log, configuration }: Raft): string[] {
   const snapshot = log.snapshot.index === 0 ? [] : [`..${position(log.snapshot.index, log.snapshot.term)}`];
-  const entries = listOf(log.entriesBetween(log.firstIndex, log.lastIndex));
+  const entries = formatPositions(log.entriesBetween(log.firstIndex, log.lastIndex));
   return [
     `${role} term=${term}`,
     `log=[${[...snapshot, ...entries].join(' ')}]`,

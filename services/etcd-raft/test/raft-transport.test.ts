@@ -17,9 +17,9 @@ t.test('a partition after a member has crashed is not reported as another crash'
   transport.onRefused(() => {
     crashReports += 1;
   });
-  const reportsWithin = async (ms: number) => {
+  const reportsWithin = async (durationMs: number) => {
     crashReports = 0;
-    await simulation.run({ untilMs: simulation.nowMs + ms });
+    await simulation.run({ untilMs: simulation.nowMs + durationMs });
     return crashReports;
   };
   transport.setPeers(new Map([['b', { name: 'b', address }]]));

@@ -4,7 +4,7 @@
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { memberById, bytes, createElectedGroup, makeEntry, deliverAll, live, member, settle } from './raft-group.js';
+import { memberById, bytes, createElectedGroup, makeEntry, deliverAll, runTicks, createMember, settle } from './raft-group.js';
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
   const rafts = createElectedGroup();
@@ -59,7 +59,7 @@ t.test('a follower that wrongly finds the leader unreachable does not depose it'
   b.unreachable('c');
   t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
   c.unreachable('a');
-  live(rafts, 3);
+  runTicks(rafts, 3);
   t.strictSame([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
 });
 
@@ -72,28 +72,28 @@ t.test('a newly started member repeats its pre-vote requests until it hears from
     }
     return requestCount;
   };
-  const c = member('c');
+  const c = createMember('c');
   t.ok(countPreVotes(c, 10) >= 3, 'within one election timeout');
   c.step({ type: 'heartbeat', from: 'a', to: 'c', term: 0, commit: 0, round: 1 });
   t.equal(c.leader, 'a');
   t.equal(countPreVotes(c, 10), 0, 'after a heartbeat it waits a whole election timeout');
   t.equal(countPreVotes(c, 10), 2, 'once the leader is unresponsive, it retries sooner');
   t.equal(
-    countPreVotes(member('c', { config: { leaseMs: 1_000 } }), 10),
+    countPreVotes(createMember('c', { config: { leaseMs: 1_000 } }), 10),
     0,
     'with leader leases, a newly started member does not campaign early',
   );
 });
 
 t.test('with leases, a follower keeps following an unreachable leader', async (t) => {
-  const c = member('c', { config: { leaseMs: 1_000 } });
+  const c = createMember('c', { config: { leaseMs: 1_000 } });
   c.step({ type: 'heartbeat', from: 'a', to: 'c', term: 1, commit: 0, round: 1 });
   c.unreachable('a');
   t.equal(c.leader, 'a');
 });
 
 t.test('a member votes once per term, and replies only after the vote was written', async (t) => {
-  const b = member('b');
+  const b = createMember('b');
   b.step({ type: 'requestVote', from: 'a', to: 'b', term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
   const ready = b.takeReady(true);
   t.strictSame(ready.hardState, { term: 1, votedFor: 'a', commit: 0 });
@@ -104,7 +104,7 @@ t.test('a member votes once per term, and replies only after the vote was writte
 });
 
 t.test('members do not vote for a candidate whose log is behind (5.4.1)', async (t) => {
-  const b = member('b', {
+  const b = createMember('b', {
     hardState: { term: 2, votedFor: undefined, commit: 0 },
     entries: [makeEntry(1, 2, 'x')],
   });
@@ -144,10 +144,10 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
   const shared = makeEntry(1, 1, 'shared');
   const currentEntries = [shared, makeEntry(2, 2, 'kept')];
   const stale = [shared, makeEntry(2, 1, 'lost'), makeEntry(3, 1, 'lost'), makeEntry(4, 1, 'lost')];
-  const a = member('a', { hardState, entries: currentEntries });
-  const b = member('b', { hardState, entries: currentEntries });
-  const c = member('c', { hardState, entries: stale });
-  live([a, b, c], 3);
+  const a = createMember('a', { hardState, entries: currentEntries });
+  const b = createMember('b', { hardState, entries: currentEntries });
+  const c = createMember('c', { hardState, entries: stale });
+  runTicks([a, b, c], 3);
   t.strictSame([a.role, a.term], ['leader', 3]);
   const noOp = '';
   t.strictSame(
@@ -248,7 +248,7 @@ t.test('a transfer to an unresponsive member is abandoned after an election time
   const a = memberById(rafts, 'a');
   t.equal(a.transferLeadership('nobody'), 'badTransferee');
   a.transferLeadership('c');
-  live([a, memberById(rafts, 'b')], 11);
+  runTicks([a, memberById(rafts, 'b')], 11);
   t.strictSame([a.role, a.transferee], ['leader', undefined]);
   t.match(a.append([bytes('y')]), { term: 1 });
 });
@@ -257,13 +257,13 @@ t.test('a leader with a stalled disk steps down, and does not campaign while it 
   const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   a.setDiskStalled(true);
-  live(rafts, 40);
+  runTicks(rafts, 40);
   t.equal(rafts.filter((raft) => raft.role === 'leader').length, 1);
   t.not(a.role, 'leader');
   a.setDiskStalled(false);
   memberById(rafts, 'b').setDiskStalled(true);
   memberById(rafts, 'c').setDiskStalled(true);
-  live(rafts, 60);
+  runTicks(rafts, 60);
   t.equal(a.role, 'leader');
 });
 
@@ -293,7 +293,7 @@ t.test('a leader serves reads without heartbeats until its lease expires', async
   let nowMs = 0;
   const rafts = createElectedGroup({ leaseMs: 80, nowMs: () => nowMs });
   const a = memberById(rafts, 'a');
-  live(rafts, 1);
+  runTicks(rafts, 1);
   nowMs += 79;
   a.readIndex(1);
   const ready = a.takeReady(true);
@@ -313,8 +313,8 @@ t.test('followers reply only to heartbeats whose replies are needed', async (t) 
     if (type === 'heartbeat' || type === 'heartbeatReply') counts[type] += 1;
     return true;
   };
-  live(rafts, 10);
-  live(rafts, 100, countMessage);
+  runTicks(rafts, 10);
+  runTicks(rafts, 100, countMessage);
   t.strictSame(
     counts,
     { heartbeat: 200, heartbeatReply: 40 },

@@ -27,14 +27,14 @@ t.test(
         await written.write({ index, term: 1, configuration }, chunks);
       }
       t.equal(written.latest?.metadata.index, 20);
-      const loaded = await store().load(recordChunks);
-      t.match(loaded, {
+      const loadedFile = await store().load(recordChunks);
+      t.match(loadedFile, {
         metadata: { index: 20, term: 1, configuration },
         checksum: written.latest?.checksum,
       });
       t.strictSame(chunksPerAttempt, [['one of 20', 'two of 20']]);
 
-      const path = loaded?.path ?? '';
+      const path = loadedFile?.path ?? '';
       const file = await world.disk.open(path);
       const bytes = Buffer.from(await world.disk.readFile(path));
       await file.write(bytes.indexOf('two'), [Buffer.from('owt')]);
@@ -43,7 +43,7 @@ t.test(
       t.equal((await restarted.load(recordChunks))?.metadata.index, 10);
       t.strictSame(chunksPerAttempt, [['one of 20'], ['one of 10', 'two of 10']]);
       t.equal(restarted.latest?.metadata.index, 10);
-      t.equal((await restarted.newest())?.metadata.index, 10);
+      t.equal((await restarted.findNewestIntact())?.metadata.index, 10);
     };
     let isDone = false;
     const completion = work().finally(() => {
@@ -70,7 +70,7 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
     bytes.writeUInt32LE(crc32(header), 4);
     await world.disk.writeFileAtomic(path, bytes);
     // File names are hexadecimal, so the name of snapshot 20 ends in 14.snap.
-    await t.rejects(store.newest(), {
+    await t.rejects(store.findNewestIntact(), {
       name: 'NewerFormatError',
       message: /14\.snap was written by a newer version/,
     });

@@ -102,8 +102,8 @@ t.test('segments are preallocated, and a full segment is truncated after its las
       await wal.append({ entries: [entry(index)] });
       sizes.add(await file.size());
     }
-    const large = { ...entry(101), data: new Uint8Array(17 * 2 ** 20).fill(1) };
-    await wal.append({ entries: [large] });
+    const largeEntry = { ...entry(101), data: new Uint8Array(17 * 2 ** 20).fill(1) };
+    await wal.append({ entries: [largeEntry] });
     await wal.append({ entries: [entry(102)] });
     const { contents } = await openWal(world);
     return {
@@ -181,7 +181,7 @@ t.test('a vote survives the removal of old segments, even after a crash during r
 });
 
 t.test('a log of another format is refused with instructions', async (t) => {
-  const opened = simulated(1, async (world) => {
+  const openAttempt = simulated(1, async (world) => {
     const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
@@ -199,7 +199,7 @@ t.test('a log of another format is refused with instructions', async (t) => {
     await world.disk.writeFileAtomic(segment, Buffer.concat([header, plain]));
     return openWal(world);
   });
-  await t.rejects(opened, /format 1.*Start the version that wrote it/);
+  await t.rejects(openAttempt, /format 1.*Start the version that wrote it/);
 });
 
 t.test('a log of a newer version is not reported as damaged, and stays unchanged', async (t) => {

@@ -35,7 +35,7 @@ export interface Reader {
    * review, so the administrator can read while the cluster is broken. Throws WireError `unavailable` if no
    * apiserver responds.
    */
-  may(permission: Permission): Promise<boolean>;
+  isAllowed(permission: Permission): Promise<boolean>;
   /**
    * Throws WireError `permissionDenied`, with the same message as an apiserver, if the user lacks the
    * permission.
@@ -48,10 +48,10 @@ export interface Reader {
  * any.
  */
 export function readerOf(api: ApiTransport, peer: Identity, impersonation: unknown): Reader {
-  const { commonName: user, organizations } = impersonation === undefined ? peer : impersonated(peer, impersonation);
+  const { commonName: user, organizations } = impersonation === undefined ? peer : resolveImpersonation(peer, impersonation);
   const isOperator = organizations.includes(groups.operators);
   const verdicts = new Map<string, Promise<boolean>>();
-  const may = async (permission: Permission) => {
+  const isAllowed = async (permission: Permission) => {
     if (organizations.includes(groups.masters)) return true;
     const key = JSON.stringify(permission);
     const spec = { user, groups: [...organizations, 'system:authenticated'], resourceAttributes: permission };
@@ -65,15 +65,15 @@ export function readerOf(api: ApiTransport, peer: Identity, impersonation: unkno
       if (isOperator) return;
       throw new WireError('permissionDenied', `only ${groups.operators} may read ${resourceName}; you are ${user}`);
     },
-    may,
+    isAllowed,
     require: async (permission) => {
-      if (!(await may(permission)))
+      if (!(await isAllowed(permission)))
         throw new WireError('permissionDenied', forbiddenMessage(user, permission));
     },
   };
 }
 
-function impersonated(peer: Identity, impersonation: unknown): Identity {
+function resolveImpersonation(peer: Identity, impersonation: unknown): Identity {
   if (peer.commonName !== impersonator)
     throw new WireError('permissionDenied', `${peer.commonName} may not impersonate other users`);
   const { commonName, organizations } = isObject(impersonation) ? impersonation : {};

@@ -24,7 +24,7 @@ export interface LaneSink {
   /** Returns the cursor of the last batch that was stored for this component. */
   cursor(source: string): Cursor | undefined;
   /** Called when a component starts streaming its journal. `run` is the start time of its process. */
-  opened?(source: string, run: number): void;
+  onJournalOpened?(source: string, run: number): void;
   /** Rejects with DiskError; the batch then arrives again later. */
   append(head: Batch['head'], body: Batch['body']): Promise<void>;
 }
@@ -35,7 +35,7 @@ export interface Source {
   /** The client reconnects automatically. A stream with an infinite deadline waits for the connection. */
   readonly client: WireClient;
   /** Aborts when the component is removed from the cluster, or history-0 stops. */
-  readonly over: AbortSignal;
+  readonly stopSignal: AbortSignal;
   /** Reports changes of the connection (see DialOptions) until the returned function is called. */
   onConnectionChange(listener: (event: 'opened' | 'refused' | ConnectionLoss, machine?: string) => void): () => void;
 }

@@ -7,7 +7,7 @@ import {
   withDataDirectory,
 } from '@kubelab/component';
 import type { HistoryStatus } from '@kubelab/history/status';
-import { mapLiveValue, type MayChange, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
+import { mapLiveValue, type MaybeLive, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { recordDecisions } from './changes/decisions.js';
 import { recordLastKnown } from './changes/last-known.js';
@@ -38,9 +38,9 @@ const recorders = [recordLogs, recordDecisions, recordUsage, recordSockets, reco
 
 export interface HistoryConfig extends ComponentConfig {
   /** The internal RPC addresses of all other components, and of the supervisor if there is one. */
-  readonly components: MayChange<Readonly<Record<string, Address>>>;
+  readonly components: MaybeLive<Readonly<Record<string, Address>>>;
   /** Used to authorize queries and to read objects. */
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly dataDirectory: string;
   readonly limits: LogLimits;
   readonly isProxyInKernel?: boolean;

@@ -40,9 +40,9 @@ function firstReport(...input: Parameters<typeof incidentReports>) {
 }
 
 t.test('a Service is up only while successes are observed', async (t) => {
-  const idle = firstReport(apiOutage, dbService());
-  t.match(idle.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
-  t.strictSame(idle.statesOf('service/default/db'), ['not-observed 0']);
+  const idleReport = firstReport(apiOutage, dbService());
+  t.match(idleReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
+  t.strictSame(idleReport.statesOf('service/default/db'), ['not-observed 0']);
   const stoppedTrafficReport = firstReport(apiOutage, dbService({ connections: traffic(-5, 2) }));
   t.match(stoppedTrafficReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
   t.strictSame(stoppedTrafficReport.statesOf('service/default/db'), ['up 0', 'not-observed 2']);
@@ -218,10 +218,10 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
     connections: traffic(-5, 40),
     observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
   };
-  const impact = (...pods: string[]) =>
+  const impactWithPods = (...pods: string[]) =>
     firstReport(faultSteps({ pods: primary.pods }), dbService({ ...samples, backends: [{ ...primary, pods }] })).noticed;
-  t.match(impact('default/db-0'), /^Service db was down/);
-  t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
+  t.match(impactWithPods('default/db-0'), /^Service db was down/);
+  t.match(impactWithPods('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
 
 t.test('an outage that only a readiness probe has noticed gets a lower and an upper bound', async (t) => {

@@ -265,21 +265,21 @@ scenario(
 );
 
 t.test('a reader sees the collections that it may list, and named objects that it may get', async (t) => {
-  const may = async ({ verb, resource, namespace, name }: Permission) =>
+  const isAllowed = async ({ verb, resource, namespace, name }: Permission) =>
     ['list pods default ', 'get secrets default web'].includes(
       `${verb} ${resource} ${namespace} ${name ?? ''}`,
     );
   const reader: Reader = {
     isOperator: false,
     requireOperator: () => undefined,
-    may,
+    isAllowed,
     require: async (permission) => {
-      if (!(await may(permission))) throw new WireError('permissionDenied', 'refused');
+      if (!(await isAllowed(permission))) throw new WireError('permissionDenied', 'refused');
     },
   };
   const secret = { ...webPod, resource: 'secrets' };
-  const isListed = await createAccessCheck(reader, {});
-  t.strictSame(await Promise.all([webPod, { ...webPod, namespace: 'other' }, secret].map(isListed)), [
+  const isVisible = await createAccessCheck(reader, {});
+  t.strictSame(await Promise.all([webPod, { ...webPod, namespace: 'other' }, secret].map(isVisible)), [
     true,
     false,
     false,

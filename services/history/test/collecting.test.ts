@@ -97,11 +97,11 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   t.match(await queryHistory<IncidentList>('incidents'), {
     incidents: [{ id: 1, title: 'dns-0 went down' }],
   });
-  const impact = async () => (await queryHistory<Incident>('incident', { id: 1 })).effect?.noticed;
-  t.match(await impact(), /Not fully observed: history-0 cannot write to its disk/);
+  const readImpact = async () => (await queryHistory<Incident>('incident', { id: 1 })).effect?.noticed;
+  t.match(await readImpact(), /Not fully observed: history-0 cannot write to its disk/);
   history.faults.disk = undefined;
   await advanceSeconds(10);
-  t.notMatch(await impact(), /disk/, 'the components have sent their records again');
+  t.notMatch(await readImpact(), /disk/, 'the components have sent their records again');
   t.strictSame(await stored(), upTo(100));
   t.equal((await queryHistory<HistoryStatus>('status')).problem, undefined);
 });

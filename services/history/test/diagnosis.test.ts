@@ -1,6 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
-import { mentions } from '../src/diagnosis/blame.js';
+import { mentionsChange } from '../src/diagnosis/blame.js';
 import type { Evidence } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
@@ -107,8 +107,8 @@ t.test("a program's output matches a change if it mentions the changed name or v
     field: `spec.containers[web].env[${name}].value`,
     new: `"${value}"`,
   });
-  t.ok(mentions('syntax error in /etc/nginx/nginx.conf:3', { field: 'data.nginx.conf' }));
-  t.ok(mentions('unknown mode "fast"', variable('SPEED', 'fast')));
-  t.notOk(mentions('debug: bad address', variable('LOG_LEVEL', 'debug')));
-  t.notOk(mentions('APP_PORT is invalid', variable('PORT', '80')));
+  t.ok(mentionsChange('syntax error in /etc/nginx/nginx.conf:3', { field: 'data.nginx.conf' }));
+  t.ok(mentionsChange('unknown mode "fast"', variable('SPEED', 'fast')));
+  t.notOk(mentionsChange('debug: bad address', variable('LOG_LEVEL', 'debug')));
+  t.notOk(mentionsChange('APP_PORT is invalid', variable('PORT', '80')));
 });

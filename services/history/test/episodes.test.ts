@@ -3,11 +3,11 @@
 
 import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { lastIncident } from '../src/incidents/last-incident.js';
+import { resolveLastIncident } from '../src/incidents/last-incident.js';
 import { atSecond, incidentReports, createStep, suspects } from './evidence.js';
 
 /** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
-function overload(second: number, cpuLimit?: number): StepRecord[] {
+function overloadSteps(second: number, cpuLimit?: number): StepRecord[] {
   return [
     createStep(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(second + 3), cpuLimit }),
     createStep(second + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
@@ -18,25 +18,25 @@ function overload(second: number, cpuLimit?: number): StepRecord[] {
 const originsOf = (records: readonly StepRecord[]) => incidentReports(records).map(({ origin }) => origin);
 
 t.test('repeated or continuous CPU shortages are split into several incidents', async (t) => {
-  t.strictSame(originsOf([...overload(0), ...overload(50)]), ['overload', 'overload']);
-  const lasting = Array.from({ length: 18 }, (_, index) => overload(index * 10)).flat();
-  t.strictSame(originsOf(lasting), ['overload', 'overload']);
+  t.strictSame(originsOf([...overloadSteps(0), ...overloadSteps(50)]), ['overload', 'overload']);
+  const continuousOverload = Array.from({ length: 18 }, (_, index) => overloadSteps(index * 10)).flat();
+  t.strictSame(originsOf(continuousOverload), ['overload', 'overload']);
 });
 
 t.test('a container CPU limit is a failure, and not part of an overload episode', async (t) => {
-  const records = [...overload(0), ...overload(8, 0.01), ...overload(40, 0.01)];
+  const records = [...overloadSteps(0), ...overloadSteps(8, 0.01), ...overloadSteps(40, 0.01)];
   t.strictSame(originsOf(records), ['overload', 'failure']);
   t.equal(incidentReports(records)[1]?.steps[1]?.causes[0]?.rule, 'cpu-limit');
   const otherThrottling = ['dns-0', 'node-1', 'node-2'].map((name) =>
     createStep(0, name, 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 2 }),
   );
   t.strictSame(
-    originsOf([...otherThrottling, ...overload(0, 2)]),
+    originsOf([...otherThrottling, ...overloadSteps(0, 2)]),
     ['overload'],
     'a CPU limit that many components share counts as an overload',
   );
   const unrelated = createStep(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
-  t.strictSame(originsOf([unrelated, ...overload(0).slice(1)]), ['unknown']);
+  t.strictSame(originsOf([unrelated, ...overloadSteps(0).slice(1)]), ['unknown']);
 });
 
 t.test('a failure during a CPU overload becomes a separate incident', async (t) => {
@@ -61,11 +61,11 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
 
 t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
   const fault = [createStep(0, 'apiserver-0', 'component.ended'), createStep(5, 'apiserver-0', 'component.ready')];
-  const lastIncidentOrigin = (later: StepRecord[]) =>
-    lastIncident(incidentReports([...fault, ...later]).map((report, id) => ({ id, ...report })))?.origin;
-  t.equal(lastIncidentOrigin(overload(20)), 'failure');
-  t.equal(lastIncidentOrigin(overload(20).slice(1)), 'failure');
-  t.equal(lastIncidentOrigin(overload(100)), 'overload');
+  const lastIncidentOrigin = (laterSteps: StepRecord[]) =>
+    resolveLastIncident(incidentReports([...fault, ...laterSteps]).map((report, id) => ({ id, ...report })))?.origin;
+  t.equal(lastIncidentOrigin(overloadSteps(20)), 'failure');
+  t.equal(lastIncidentOrigin(overloadSteps(20).slice(1)), 'failure');
+  t.equal(lastIncidentOrigin(overloadSteps(100)), 'overload');
 });
 
 t.test('a component that is killed again before it is ready has one incident', async (t) => {

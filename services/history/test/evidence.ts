@@ -8,9 +8,9 @@ import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemet
 import { explain } from '../src/incidents/explain.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 
-export const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+export const etcdMembers = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 export const components = [
-  ...members,
+  ...etcdMembers,
   'apiserver-0',
   'apiserver-1',
   'endpoint-0',

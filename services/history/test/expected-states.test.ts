@@ -7,7 +7,7 @@ import type { Finding, Traffic } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { isProblem } from '../src/diagnosis/findings.js';
 import { withStrandedClients } from '../src/diagnosis/stranded-clients.js';
-import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
+import { type OutageContext, detectOutage } from '../src/services/outage-rules.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 
 const nowMs = 600_000;
@@ -106,17 +106,17 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     traffic: (lostMs: number) => Traffic,
     overrides: Partial<OutageContext> = {},
   ) => {
-    const lostMs = nowMs - secondsSinceLoss * 1_000;
+    const endpointsLostAtMs = nowMs - secondsSinceLoss * 1_000;
     const target = { ...metadata, kind: 'Service' };
     const context = {
       target,
       nowMs,
-      suspectedSinceMs: lostMs,
-      lostMs,
-      traffic: traffic(lostMs),
+      suspectedSinceMs: endpointsLostAtMs,
+      endpointsLostAtMs,
+      traffic: traffic(endpointsLostAtMs),
       isRollingOut: false,
     };
-    return outageOf(finding, { ...context, ...overrides })?.sinceMs === lostMs;
+    return detectOutage(finding, { ...context, ...overrides })?.sinceMs === endpointsLostAtMs;
   };
   const steady = (lostMs: number) => ({ succeededMs: lostMs });
   const refusedTraffic = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
@@ -155,9 +155,9 @@ t.test('after history-0 restarts, an old change is not blamed for failing connec
     fields: [],
   } as const;
   const traffic = { failures: { count: 9, denied: 0, fromMs: nowMs - 5_000, toMs: nowMs } };
-  const context = { target, nowMs, suspectedSinceMs: nowMs, lostMs: undefined, traffic, isRollingOut: false };
+  const context = { target, nowMs, suspectedSinceMs: nowMs, endpointsLostAtMs: undefined, traffic, isRollingOut: false };
   const blamedChangeCount = (trafficSinceMs: number, isInferred: boolean) =>
-    outageOf(
+    detectOutage(
       { state: 'broken', links: [], changes: [{ ...change, isInferred }] },
       { ...context, trafficSinceMs },
     )?.finding.changes.length;

@@ -77,13 +77,13 @@ export interface Schedule {
  * `lateShare` is the fraction of records that arrive late.
  */
 export function randomSchedule(
-  lasting: Failure,
+  lastingFailure: Failure,
   { seed, count, lateShare }: Record<'seed' | 'count' | 'lateShare', number>,
 ): Schedule {
   const { random } = createSimulation({ seed });
   const startSeconds = Array.from({ length: count }, (_, index) => 20 + index * 20 + random.int(14));
   const records = [
-    ...lasting(0),
+    ...lastingFailure(0),
     ...startSeconds.flatMap((second) => briefFailures[random.int(briefFailures.length)]?.(second) ?? []),
   ];
   const endpoints = [

@@ -36,13 +36,13 @@ const faultSteps = (overrides: Partial<StepRecord>) => [
   createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
-const outage = (name: string, seconds: number) => [
+const outageSteps = (name: string, seconds: number) => [
   createStep(0, name, 'component.ended'),
   createStep(seconds - 1, name, 'component.started'),
   createStep(seconds, name, 'component.ready'),
 ];
 const failingTraffic = (from: number, to: number) => ({ connections: traffic(from, to, { failed: 1 }) });
-const node1 = { targets: ['node-1'], includesPods: true };
+const wholeNode1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
   const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
@@ -72,22 +72,22 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
 t.test('no endpoint counts as ready while the whole cluster is down', async (t) => {
   const crash = createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
   const { impact } = firstReport(
-    [crash, ...components.flatMap((name) => outage(name, 100))],
+    [crash, ...components.flatMap((name) => outageSteps(name, 100))],
     [createService('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
   );
   t.equal(impact.at(-1), 'Service web: the impact on clients is unknown.');
 });
 
 t.test('the number of lines is bounded', async (t) => {
-  const many = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failingTraffic(0, 25 - index)));
-  t.match(firstReport(faultSteps({}), many).impact, {
+  const manyServices = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failingTraffic(0, 25 - index)));
+  t.match(firstReport(faultSteps({}), manyServices).impact, {
     length: 12,
     10: 'Also down: Service s10, Service s11 and 13 others.',
   });
 });
 
 t.test('inference rules are shown only in the report with all steps', async (t) => {
-  const incident = firstReport(outage('dns-0', 5));
+  const incident = firstReport(outageSteps('dns-0', 5));
   t.match(renderIncidentHtml(incident, { all: true }), '(inferred: closes-condition)');
   t.notMatch(renderIncidentHtml(incident, { all: false }), 'closes-condition');
 });
@@ -101,7 +101,7 @@ t.test('a lossy link is named, and its impact is unknown', async (t) => {
 
 t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they rely on it", async (t) => {
   const services = [createService('back', [2]), createService('front', [1])];
-  const kill = outage('kube-proxy-1', 25);
+  const kill = outageSteps('kube-proxy-1', 25);
   const expected = {
     recoveredMs: atSecond(25),
     impact: [
@@ -118,7 +118,7 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
   for (const [reason, incidents] of Object.entries({
     'another kube-proxy takes over': incidentReports(kill, services, { isCompose: false }),
     'the kernel forwards': incidentReports(kill, services, { isProxyInKernel: true }),
-    'the pods are dead too': incidentReports([...kill, ...outage('node-1', 24)], services),
+    'the pods are dead too': incidentReports([...kill, ...outageSteps('node-1', 24)], services),
     'the kube-proxy is running': incidentReports(partition, services),
   })) {
     t.notMatch(incidents.map(({ effect }) => effect?.noticed).join(), 'DNS', reason);
@@ -128,7 +128,7 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
 t.test('after a restart, an outage lasts until connections can succeed', async (t) => {
   const restart = [
     createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
-    ...outage('node-1', 50),
+    ...outageSteps('node-1', 50),
   ];
   const podReadySteps = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
   const webService = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
@@ -141,7 +141,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
     'the pod listens earlier',
   );
   const withLoadBalancer = { components: [...components, 'load-balancer-0'] };
-  t.match(firstReport([...podReadySteps, ...outage('load-balancer-0', 76)], webService(), withLoadBalancer), {
+  t.match(firstReport([...podReadySteps, ...outageSteps('load-balancer-0', 76)], webService(), withLoadBalancer), {
     recoveredMs: atSecond(76),
     impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
   });
@@ -153,7 +153,7 @@ t.test('failures of a partitioned client do not count as an outage of the Servic
     createService('remote', [2], failingTraffic(0, 10)),
     createService('local', [1], failingTraffic(0, 5)),
   ];
-  t.strictSame(firstReport(faultSteps(node1), services).impact, [
+  t.strictSame(firstReport(faultSteps(wholeNode1), services).impact, [
     'Service local was down for 5.0 s: at least 5 connections failed.',
     'Connections from node-1 to the API (Service kubernetes) failed for 20.0 s.',
     'Connections from node-1 to Service remote failed for 10.0 s; its endpoints stayed ready.',
@@ -168,7 +168,7 @@ t.test('failures of a partitioned client do not count as an outage of the Servic
 t.test('an injected power-off is described as such, not as the signals that simulate it', async (t) => {
   const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
   const records = [
-    ...faultSteps({ ...node1, sendsSignals: true, isPowerOff: true }),
+    ...faultSteps({ ...wholeNode1, sendsSignals: true, isPowerOff: true }),
     createStep(1, 'node-1', 'component.ended', { text: 'goes down: its connections close' }),
     createStep(20, 'kube-proxy-1', 'proxy.removed', { subject: 'endpoint/default/web/web-1', causes }),
   ];
@@ -180,21 +180,21 @@ t.test('an injected power-off is described as such, not as the signals that simu
 
 t.test('the report advises replacing, not restarting, an etcd member that lost its data', async (t) => {
   const causes = [failureCauseOf('etcd-raft-1')];
-  const loss = { title: 'etcd-raft-1 lost its data', remedy: 'Run: kubelab replace etcd-raft-1', causes };
+  const dataLoss = { title: 'etcd-raft-1 lost its data', remedy: 'Run: kubelab replace etcd-raft-1', causes };
   const records = [
     createStep(0, 'etcd-raft-1', 'component.ended'),
-    createStep(5, 'etcd-raft-1', 'component.failed', loss),
+    createStep(5, 'etcd-raft-1', 'component.failed', dataLoss),
   ];
-  for (const later of [[], [createStep(9, 'etcd-raft-1', 'component.ended')]]) {
-    const { title, remedies, effect } = firstReport([...records, ...later]);
-    t.strictSame([title, remedies], [loss.title, [loss.remedy]]);
-    t.match(effect?.failure, `went down. The restart failed, because ${loss.title}.`);
+  for (const laterSteps of [[], [createStep(9, 'etcd-raft-1', 'component.ended')]]) {
+    const { title, remedies, effect } = firstReport([...records, ...laterSteps]);
+    t.strictSame([title, remedies], [dataLoss.title, [dataLoss.remedy]]);
+    t.match(effect?.failure, `went down. The restart failed, because ${dataLoss.title}.`);
   }
   t.strictSame(firstReport([...records, createStep(60, 'etcd-raft-1', 'component.ready')]).remedies, []);
 });
 
 t.test('a component that returns long after the recovery is mentioned', async (t) => {
-  t.match(firstReport([...outage('etcd-raft-0', 58), ...stall(0, 2)]), {
+  t.match(firstReport([...outageSteps('etcd-raft-0', 58), ...stall(0, 2)]), {
     recoveredMs: atSecond(2),
     notes: ['etcd-raft-0 was ready again after 58.0 s.'],
   });
@@ -209,7 +209,7 @@ t.test('an incident that overlaps a cluster crash does not say that endpoints st
   const services = [createService('idle', [2]), createService('remote', [2], failingTraffic(0, 10))];
   const withCrashAt = (second: number) => {
     const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
-    return firstReport([...faultSteps(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
+    return firstReport([...faultSteps(wholeNode1), crash], services).impact.filter((line) => line.includes('stayed ready'));
   };
   t.strictSame(withCrashAt(20), []);
   t.equal(withCrashAt(60).length, 2, 'a later crash changes nothing');
@@ -234,11 +234,11 @@ t.test('a command with several targets is one incident', async (t) => {
 
 t.test('a fault that freezes the pods of a stopped kubelet does not pause the kubelet', async (t) => {
   const freeze = [
-    createStep(10, 'chaos-0', 'fault.injected', { subject: 'fault/f2', ...node1, sendsSignals: true }),
-    commandStep(10.1, 'pause', 'node-1', { ...node1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
+    createStep(10, 'chaos-0', 'fault.injected', { subject: 'fault/f2', ...wholeNode1, sendsSignals: true }),
+    commandStep(10.1, 'pause', 'node-1', { ...wholeNode1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
   ];
-  const openAfter = (...records: StepRecord[]) =>
+  const openConditionsAfter = (...records: StepRecord[]) =>
     incidentReports([...stop(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
-  t.strictSame(openAfter(), ['fault f2 is active']);
-  t.strictSame(openAfter(createStep(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
+  t.strictSame(openConditionsAfter(), ['fault f2 is active']);
+  t.strictSame(openConditionsAfter(createStep(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
 });

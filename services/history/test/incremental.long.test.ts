@@ -51,16 +51,16 @@ function createReplay({ arrivals, surroundings }: Schedule) {
   };
 }
 
-for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()) {
+for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).entries()) {
   t.test(`with ${name}, the work for a new failure does not grow`, async (t) => {
-    const schedule = randomSchedule(lasting, { seed: index, count: 100, lateShare: 0 });
+    const schedule = randomSchedule(lastingFailure, { seed: index, count: 100, lateShare: 0 });
     const replay = createReplay(schedule);
     const recordCounts: number[] = [];
     for (const second of schedule.startSeconds) recordCounts.push(await replay.updateAt(second + 5));
-    const largest = Math.max(...recordCounts);
+    const largestCount = Math.max(...recordCounts);
     t.ok(
-      largest < 100 && schedule.arrivals.length > 300,
-      `${largest} of ${schedule.arrivals.length} records`,
+      largestCount < 100 && schedule.arrivals.length > 300,
+      `${largestCount} of ${schedule.arrivals.length} records`,
     );
     t.strictSame(replay.incrementalReports(), replay.rebuilt());
 
@@ -72,7 +72,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
 
   t.test(`with ${name} and late records, updates equal a full rebuild`, async (t) => {
     for (let seed = index * seeds; seed < (index + 1) * seeds; seed += 1) {
-      const replay = createReplay(randomSchedule(lasting, { seed, count: 25, lateShare: 0.05 }));
+      const replay = createReplay(randomSchedule(lastingFailure, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
         await replay.updateAt(second);
         if (second % 200 === 0) t.strictSame(replay.incrementalReports(), replay.rebuilt(), `seed ${seed}, second ${second}`);

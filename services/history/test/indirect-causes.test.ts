@@ -7,7 +7,7 @@ import { diagnosePod } from '../src/diagnosis/pod.js';
 import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { diagnoseService } from '../src/diagnosis/service.js';
 import { formatFieldChanges } from '../src/diagnosis/words.js';
-import { outageOf } from '../src/services/outage-rules.js';
+import { detectOutage } from '../src/services/outage-rules.js';
 import { editsOf, createFakeEvidence, createEditQuery } from './diagnosis-evidence.js';
 
 const changedAtMs = 100_000;
@@ -77,9 +77,9 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
 
 async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
   const target = { ...metadata, kind: 'Pod' } as const;
-  const options = { target, nowMs, suspectedSinceMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
+  const options = { target, nowMs, suspectedSinceMs: nowMs, endpointsLostAtMs: undefined, traffic: {}, isRollingOut: false };
   return (await diagnose(evidence, target))
-    .flatMap((finding) => outageOf(finding, options) ?? [])
+    .flatMap((finding) => detectOutage(finding, options) ?? [])
     .map(({ title, sinceMs }) => ({ title, sinceMs }));
 }
 

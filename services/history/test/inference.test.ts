@@ -3,7 +3,7 @@
 
 import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, members, incidentReports, stall, createStep, suspects } from './evidence.js';
+import { atSecond, components, etcdMembers, incidentReports, stall, createStep, suspects } from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failoverSteps = [
@@ -14,8 +14,8 @@ const failoverSteps = [
 ];
 
 t.test('an election long after a kill is a separate incident with an unknown cause', async (t) => {
-  const later = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
-  t.match(incidentReports([...failoverSteps, ...later]), [
+  const laterElection = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...etcdMembers)), ...stall(58, 62)];
+  t.match(incidentReports([...failoverSteps, ...laterElection]), [
     {
       recoveredMs: atSecond(6),
       effect: { noticed: 'API writes stalled for 6.0 s. No Service traffic was observed.' },
@@ -29,8 +29,8 @@ t.test('a partition just after the restart of a killed leader is a separate inci
   const incidents = incidentReports([
     ...failoverSteps,
     createStep(7, 'etcd-raft-0', 'component.ready'),
-    createStep(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
-    createStep(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
+    createStep(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: etcdMembers }),
+    createStep(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...etcdMembers)),
     ...stall(8.2, 11),
   ]);
   t.match(incidents, [
@@ -110,21 +110,21 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
 });
 
 t.test('the API is down without its endpoint, but not without one of its apiservers', async (t) => {
-  const noticed = (...records: StepRecord[]) => incidentReports(records)[0]?.effect?.noticed;
+  const impactText = (...records: StepRecord[]) => incidentReports(records)[0]?.effect?.noticed;
   t.match(
-    noticed(createStep(0, 'endpoint-0', 'component.ended'), createStep(2, 'endpoint-0', 'component.ready')),
+    impactText(createStep(0, 'endpoint-0', 'component.ended'), createStep(2, 'endpoint-0', 'component.ready')),
     /^API reads and writes stalled for 2\.0 s/,
   );
   t.match(
-    noticed(createStep(0, 'apiserver-0', 'component.ended')),
+    impactText(createStep(0, 'apiserver-0', 'component.ended')),
     /^The API stayed up, but clients of apiserver-0/,
   );
   t.match(
-    noticed(createStep(0, 'apiserver-0', 'component.stalled', { untilMs: atSecond(4) })),
+    impactText(createStep(0, 'apiserver-0', 'component.stalled', { untilMs: atSecond(4) })),
     /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
   t.match(
-    noticed(...stall(0, 20)),
+    impactText(...stall(0, 20)),
     /^API writes stalled for 20\.0 s/,
     'a long stall is an incident even without a known failure',
   );
@@ -183,7 +183,7 @@ t.test('a component that stays down after a cluster outage is part of that incid
 t.test('a leader that steps down does not blame a member that exits a second later', async (t) => {
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
-    createStep(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
+    createStep(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...etcdMembers)),
     createStep(2, 'etcd-raft-1', 'component.ended'),
   ]);
   t.match(incidents, [{ stepCount: 2 }, { startMs: atSecond(2), stepCount: 1 }]);
@@ -205,7 +205,7 @@ t.test('a member that has rejoined counts for the majority before history-0 reac
 });
 
 t.test('possibly uncounted connections are not reported as zero or as a complete count', async (t) => {
-  const noticed = (seconds: number, isEmpty: boolean) => {
+  const impactText = (seconds: number, isEmpty: boolean) => {
     const fields = { subject: 'service/default/web', title: 'web fails' };
     const endpoints = [
       { timeMs: atSecond(0), ready: 0 },
@@ -217,19 +217,19 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
   };
-  t.match(noticed(120, false), /No Service traffic was observed/);
+  t.match(impactText(120, false), /No Service traffic was observed/);
   t.match(
-    noticed(120, true),
+    impactText(120, true),
     /^Service web was down for 2 min 0 s: it had no working pod, at least 1 connection failed\./,
   );
-  t.match(noticed(1, true), /, at least 1 connection failed\./);
+  t.match(impactText(1, true), /, at least 1 connection failed\./);
 });
 
 t.test("a partitioned leader's step-down belongs to the partition, not to a later failure", async (t) => {
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
     createStep(1, 'etcd-raft-1', 'component.ended'),
-    createStep(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
+    createStep(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...etcdMembers)),
   ]);
   t.match(incidents, [{ stepCount: 2 }, { stepCount: 1 }]);
 });
@@ -237,7 +237,7 @@ t.test("a partitioned leader's step-down belongs to the partition, not to a late
 t.test('losing contact with a leader that has stepped down is not a new incident', async (t) => {
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.ended'),
-    createStep(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
+    createStep(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...etcdMembers)),
     createStep(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
     createStep(10, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
   ]);
@@ -283,21 +283,21 @@ t.test('a stall just after a quick failover does not change the recovery time', 
 });
 
 t.test('with nftables, a node failure is not reported as harmless', async (t) => {
-  const noticed = (records: StepRecord[]) =>
+  const impactText = (records: StepRecord[]) =>
     incidentReports(records, [], { isCompose: false, isProxyInKernel: true })[0]?.effect?.noticed;
-  t.match(noticed([createStep(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
-  t.match(noticed(failoverSteps), /No Service traffic was observed/);
+  t.match(impactText([createStep(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
+  t.match(impactText(failoverSteps), /No Service traffic was observed/);
 });
 
 t.test('a split vote is named, and inferred links name their rules', async (t) => {
-  const campaigns = members
+  const campaigns = etcdMembers
     .slice(1)
     .map((name) => createStep(1, name, 'raft.campaign', { subject: `vote/2/${name}` }));
-  const lost = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
+  const leaderLostStep = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
   const won = (term: number) =>
     incidentReports([
       ...failoverSteps,
-      lost,
+      leaderLostStep,
       ...campaigns,
       createStep(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
     ])[0];
@@ -327,9 +327,9 @@ t.test('a topology change affects no earlier incident', async (t) => {
     small,
     'added components do not count until they are ready',
   );
-  const large = firstIncident(failureSteps(120), allComponents);
-  t.notMatch(large?.effect?.failure, /quorum/);
-  t.strictSame(firstIncident([...scaleUpSteps, ...failureSteps(120), ...stepForEachAdded(180, 'component.removed')], components), large);
+  const largeClusterIncident = firstIncident(failureSteps(120), allComponents);
+  t.notMatch(largeClusterIncident?.effect?.failure, /quorum/);
+  t.strictSame(firstIncident([...scaleUpSteps, ...failureSteps(120), ...stepForEachAdded(180, 'component.removed')], components), largeClusterIncident);
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {

@@ -15,14 +15,14 @@ const createPod = (name: string, namespace = 'shop', spec: object = {}): KubeObj
 });
 
 /** Lists one pod per page, at revision 10, and denies every access review. */
-function fakeApiserver(listed: readonly KubeObject[], requestedPaths: unknown[]): WireService {
+function fakeApiserver(listedPods: readonly KubeObject[], requestedPaths: unknown[]): WireService {
   return {
     unary: {
       'api.request': ({ head }) => {
         const path = valueAt(head, 'path');
         requestedPaths.push(path);
         const offset = Number(valueAt(head, 'query', 'continue') ?? 0);
-        const remainingPods = path === '/api/v1/pods' ? listed.slice(offset) : [];
+        const remainingPods = path === '/api/v1/pods' ? listedPods.slice(offset) : [];
         const metadata = { resourceVersion: '10', continue: remainingPods.length > 1 ? `${offset + 1}` : undefined };
         const page = { apiVersion: 'v1', metadata, items: remainingPods.slice(0, 1) };
         return { head: { code: 200 }, payload: Buffer.from(JSON.stringify(page)) };
@@ -37,8 +37,8 @@ t.test('the last known objects combine the last list with the changes recorded a
   const { clock, timers } = history.simulation.world('test');
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
   const requestedPaths: unknown[] = [];
-  const listed = [createPod('old', 'shop', { containers }), createPod('edited'), createPod('deleted'), createPod('far', 'other')];
-  const { journal } = await run(history.startSource('apiserver-0', [fakeApiserver(listed, requestedPaths)]));
+  const listedPods = [createPod('old', 'shop', { containers }), createPod('edited'), createPod('deleted'), createPod('far', 'other')];
+  const { journal } = await run(history.startSource('apiserver-0', [fakeApiserver(listedPods, requestedPaths)]));
   const { running } = await run(history.startHistory());
   await run(timers.sleep(10_000));
   requestedPaths.length = 0;
@@ -57,7 +57,7 @@ t.test('the last known objects combine the last list with the changes recorded a
   }
   await run(timers.sleep(1_000));
   await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), { code: 'permissionDenied' });
-  const killedMs = clock.nowMs();
+  const killedAtMs = clock.nowMs();
   history.simulation.crash('apiserver-0');
   await run(timers.sleep(60_000));
 
@@ -69,7 +69,7 @@ t.test('the last known objects combine the last list with the changes recorded a
   t.strictSame(versions(lastKnownPods), ['edited 13', 'new 14', 'old 5']);
   t.equal(lastKnownPods.isComplete, true);
   t.notMatch(JSON.stringify(lastKnownPods), 'Zebra4', 'snapshots have no credentials');
-  t.ok(Math.abs(killedMs - (lastKnownPods.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
+  t.ok(Math.abs(killedAtMs - (lastKnownPods.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
   await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), { code: 'unavailable' });
 
   await run(running.stop());
@@ -81,5 +81,5 @@ t.test('the last known objects combine the last list with the changes recorded a
     'after a restart, only the recorded changes are known',
   );
   t.equal(restarted.isComplete, false);
-  t.ok(Math.abs(killedMs - (restarted.asOfMs ?? 0)) < 3_000);
+  t.ok(Math.abs(killedAtMs - (restarted.asOfMs ?? 0)) < 3_000);
 });

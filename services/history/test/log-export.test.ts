@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { readExportSettings, type OtlpPost, otlpClient, silentTelemetry } from '@kubelab/telemetry';
+import { readExportSettings, type OtlpPost, createOtlpClient, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 import { encodings } from '../src/logs/export/encodings.js';
 import { startExport } from '../src/logs/export/exporter.js';
 import { type ResourceLogs, resourceLogsOf } from '../src/logs/export/records.js';
-import { originOf, simulatedStore } from './log-store.js';
+import { createPodOrigin, simulatedStore } from './log-store.js';
 
 const { log } = silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0');
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
@@ -47,7 +47,7 @@ t.test('the OTEL_* environment variables configure the log receiver', (t) => {
 
 t.test("a pod log line has the attributes of OpenTelemetry's semantic conventions", (t) => {
   const owners = ['replicaset/web-1', 'deployment/web'];
-  const origin = { node: 'node-1', ...originOf('web-1-a', { owners, labels: { tier: 'front' } }) };
+  const origin = { node: 'node-1', ...createPodOrigin('web-1-a', { owners, labels: { tier: 'front' } }) };
   const texts = ['time=1 level=WARN msg=slow', 'the sea level: high'];
   const [logs] = resourceLogsOf(texts.map((text) => ({ origin, line: { timeMs, text, stream: 'stderr' } })));
   t.strictSame(
@@ -120,19 +120,19 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
     const { metrics } = silentTelemetry(world, 'history', 'history-0');
     const context = { world, telemetry: { ...telemetry, metrics }, folder, otel, stopping: stop.signal };
     const exporter = await run(startExport(context, store, () => post));
-    await writeLines(originOf('web'), 1, texts);
+    await writeLines(createPodOrigin('web'), 1, texts);
     await run(world.timers.sleep(60_000));
     stop.abort();
     await run(exporter?.done ?? Promise.reject(new Error('no export')));
     return metrics.text();
   };
-  await writeLines(originOf('web'), 1, ['before the export was switched on']);
-  const many = Array.from({ length: 5_000 }, (_, at) => String(at));
-  await runExport(many);
+  await writeLines(createPodOrigin('web'), 1, ['before the export was switched on']);
+  const manyLines = Array.from({ length: 5_000 }, (_, at) => String(at));
+  await runExport(manyLines);
   t.ok(requestCount > 3 && requestCount < 12, `${requestCount} attempts with growing delays`);
   response = { body: new Uint8Array() };
   t.match(await runExport(['later']), 'otel_sdk_exporter_log_exported_total{error_type=""} 5001');
-  t.equal(received.splice(0).join(), [...many, 'later'].join());
+  t.equal(received.splice(0).join(), [...manyLines, 'later'].join());
   response = { problem: new Error('HTTP 400'), isRetryable: false };
   t.match(await runExport(['bad']), '{error_type="rejected"} 1');
   response = { body: Buffer.from('{"partialSuccess":{"rejectedLogRecords":"2"}}') };
@@ -149,7 +149,7 @@ t.test('the client sends its headers, and knows which failures to retry', async 
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${listeningPort(server)}/v1/logs`;
   const headers = { variable: 'HEADERS', value: 'key=a%20b' };
-  const post = otlpClient({ url, headers, contentType: 'application/x-protobuf', deadlineMs: 60_000, log });
+  const post = createOtlpClient({ url, headers, contentType: 'application/x-protobuf', deadlineMs: 60_000, log });
   t.match(await post('x'), { isRetryable: true, retryAfterMs: 7_000 });
   t.match(await post('x'), { isRetryable: false });
   t.strictSame(await post('x'), { body: Buffer.from('application/x-protobuf a b x') });

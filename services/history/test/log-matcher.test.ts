@@ -3,7 +3,7 @@ import { createRealWorld, createSimulation } from '@kubelab/world';
 import { RE2JS } from 're2js';
 import t from 'tap';
 import { findTraceId, textAt } from '../src/logs/lines.js';
-import { matcherOf } from '../src/logs/matcher.js';
+import { compileMatcher } from '../src/logs/matcher.js';
 import { Pace } from '../src/logs/pace.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -18,7 +18,7 @@ function encodeLines(lines: readonly (string | Uint8Array)[]): Buffer {
 }
 
 async function grep(pattern: string, body: Buffer, signal = new AbortController().signal): Promise<string[]> {
-  const starts = await matcherOf(pattern)(body, 0, new Pace(world, signal));
+  const starts = await compileMatcher(pattern)(body, 0, new Pace(world, signal));
   return starts.map((start) => textAt(body, start));
 }
 

@@ -2,11 +2,11 @@ import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import type { LogGap } from '../src/logs/search.js';
 import { selectionOf } from '../src/logs/selection.js';
-import { originOf, readerWith, settle, simulatedStore, textsOf } from './log-store.js';
+import { createPodOrigin, readerWith, settle, simulatedStore, textsOf } from './log-store.js';
 import { simulatedHistory, tlsOf } from './simulated.js';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
-const numbered = (count: number, text: string) => Array.from({ length: count }, (_, at) => `${text} ${at}`);
+const numberedLines = (count: number, text: string) => Array.from({ length: count }, (_, at) => `${text} ${at}`);
 
 t.test('component logs keep their original timestamps, and only operators can read them', async (t) => {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0', 'node-1']);
@@ -19,23 +19,23 @@ t.test('component logs keep their original timestamps, and only operators can re
   node.log.warn({}, 'started');
   await settle(simulation, startHistory());
   await settle(simulation, timers.sleep(1_000));
-  const logs = (query: LogQuery, tls = tlsOf('operator', 'kubelab:operators')) =>
+  const queryLogs = (query: LogQuery, tls = tlsOf('operator', 'kubelab:operators')) =>
     settle(simulation, queryHistory<LogResponse>('logs', query, tls));
   const boundLine = { timeMs, component: 'scheduler-0', traceId, text: /"msg":"bound"/ };
-  t.match((await logs({ component: 'scheduler-0' })).lines, [boundLine]);
-  t.match((await logs({ traceId })).lines, { 0: boundLine, length: 1 });
-  t.match((await logs({ component: 'kubelet' })).lines, { 0: { component: 'node-1' }, length: 1 });
-  t.strictSame((await logs({ of: 'pods' })).lines, []);
-  t.strictSame((await logs({}, tlsOf('alice'))).lines, []);
-  await t.rejects(logs({ component: 'scheduler' }, tlsOf('alice')), { code: 'permissionDenied' });
+  t.match((await queryLogs({ component: 'scheduler-0' })).lines, [boundLine]);
+  t.match((await queryLogs({ traceId })).lines, { 0: boundLine, length: 1 });
+  t.match((await queryLogs({ component: 'kubelet' })).lines, { 0: { component: 'node-1' }, length: 1 });
+  t.strictSame((await queryLogs({ of: 'pods' })).lines, []);
+  t.strictSame((await queryLogs({}, tlsOf('alice'))).lines, []);
+  await t.rejects(queryLogs({ component: 'scheduler' }, tlsOf('alice')), { code: 'permissionDenied' });
 });
 
 t.test('each field of a filter selects lines', async (t) => {
   const { writeLines, queryHistory, startMs } = await simulatedStore();
   const owners = ['replicaset/web-1', 'deployment/web'];
-  await writeLines(originOf('web-1-a', { owners, labels: { app: 'web' } }), 1, ['a', `trace_id=${traceId}`]);
-  await writeLines(originOf('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, ['b']);
-  await writeLines(originOf('db', { namespace: 'data' }), 3, ['c', `no trace ${traceId}`], 'node-2');
+  await writeLines(createPodOrigin('web-1-a', { owners, labels: { app: 'web' } }), 1, ['a', `trace_id=${traceId}`]);
+  await writeLines(createPodOrigin('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, ['b']);
+  await writeLines(createPodOrigin('db', { namespace: 'data' }), 3, ['c', `no trace ${traceId}`], 'node-2');
   const cases: [LogQuery, string[]][] = [
     [{ namespace: 'data', grep: '^c' }, ['c']],
     [{ pod: 'web-1-a', container: 'proxy' }, ['b']],
@@ -56,7 +56,7 @@ t.test('each field of a filter selects lines', async (t) => {
 
 t.test("a search for a pod does not decode other pods' blocks, even if they mention the pod", async (t) => {
   const { writeLines, store, run } = await simulatedStore();
-  for (const pod of ['web-1', 'web', 'db']) await writeLines(originOf(pod), 1, ['calls "web"']);
+  for (const pod of ['web-1', 'web', 'db']) await writeLines(createPodOrigin(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
   const { maySelect } = await selectionOf({ fields: { pod: 'web' }, reader: readerWith(() => true), signal });
   const reads = store.parts.flatMap(({ log }) =>
@@ -93,11 +93,11 @@ t.test('invalid requests are refused', async (t) => {
 t.test('paging backward returns all lines in time order, including lines that arrived late', async (t) => {
   const { writeLines, queryHistory } = await simulatedStore();
   const padding = 'x'.repeat(300);
-  const batches = numbered(40, 'batch').map((batch) => numbered(30, `${padding} ${batch}`));
+  const batches = numberedLines(40, 'batch').map((batch) => numberedLines(30, `${padding} ${batch}`));
   // Every two batches share a timestamp, and the pod exceeds each rate limit in turn, so its lines spread
   // over all parts of the store.
-  for (const [index, texts] of batches.entries()) await writeLines(originOf('loud'), 10 + (index >> 1), texts);
-  await writeLines(originOf('partitioned'), 5, ['late']);
+  for (const [index, texts] of batches.entries()) await writeLines(createPodOrigin('loud'), 10 + (index >> 1), texts);
+  await writeLines(createPodOrigin('partitioned'), 5, ['late']);
   const readLines: string[] = [];
   let before: string | undefined;
   do {
@@ -111,9 +111,9 @@ t.test('paging backward returns all lines in time order, including lines that ar
 
 t.test('following the logs page by page returns each line exactly once', async (t) => {
   const { writeLines, queryHistory } = await simulatedStore();
-  await writeLines(originOf('loud'), 1, ['earlier']);
+  await writeLines(createPodOrigin('loud'), 1, ['earlier']);
   let { position } = await queryHistory({ limit: 0 });
-  const batches = numbered(30, 'batch').map((batch) => numbered(30, `${'x'.repeat(300)} ${batch}`));
+  const batches = numberedLines(30, 'batch').map((batch) => numberedLines(30, `${'x'.repeat(300)} ${batch}`));
   const readLines: string[] = [];
   const readMore = async () => {
     const response = await queryHistory({ after: position, limit: 23, pod: 'loud' });
@@ -122,8 +122,8 @@ t.test('following the logs page by page returns each line exactly once', async (
     return readLines.length < readLines.push(...textsOf(response));
   };
   for (const texts of batches) {
-    await writeLines(originOf('loud'), 2, texts);
-    await writeLines(originOf('other'), 2, ['other']);
+    await writeLines(createPodOrigin('loud'), 2, texts);
+    await writeLines(createPodOrigin('other'), 2, ['other']);
     await readMore();
   }
   while (await readMore());
@@ -133,18 +133,18 @@ t.test('following the logs page by page returns each line exactly once', async (
 t.test('a response is limited to 4 MiB of JSON', async (t) => {
   const { writeLines, queryHistory } = await simulatedStore(256 * 2 ** 20);
   const { position } = await queryHistory();
-  await writeLines(originOf('binary'), 1, numbered(100, '\x01'.repeat(10_000)));
-  const newest = await queryHistory();
+  await writeLines(createPodOrigin('binary'), 1, numberedLines(100, '\x01'.repeat(10_000)));
+  const newestPage = await queryHistory();
   const oldestPage = await queryHistory({ after: position });
   // Each control character takes 6 bytes in JSON, so 69 of the 100 lines fit.
-  t.strictSame([newest.lines.length, oldestPage.lines.length], [69, 69]);
-  t.equal((await queryHistory({ before: newest.older })).lines.length, 31);
+  t.strictSame([newestPage.lines.length, oldestPage.lines.length], [69, 69]);
+  t.equal((await queryHistory({ before: newestPage.older })).lines.length, 31);
   t.equal((await queryHistory({ after: oldestPage.position })).lines.length, 31);
 });
 
 t.test('the histogram counts all matching lines, whatever the limit is', async (t) => {
   const { writeLines, queryHistory, startMs } = await simulatedStore();
-  for (const atMs of [0, 100, 199, 200, 400, 401]) await writeLines(originOf('a'), atMs, ['hit', 'miss', 'hit']);
+  for (const atMs of [0, 100, 199, 200, 400, 401]) await writeLines(createPodOrigin('a'), atMs, ['hit', 'miss', 'hit']);
   const response = await queryHistory({
     grep: 'hit',
     limit: 1,
@@ -158,11 +158,11 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
 t.test('lines, histogram and gaps have only the pods whose logs the reader may get', async (t) => {
   const { writeLines, queryHistory, gaps, run, startMs } = await simulatedStore();
   const { position } = await queryHistory();
-  const origins = [originOf('mine'), originOf('theirs'), originOf('any', { namespace: 'team' })];
+  const origins = [createPodOrigin('mine'), createPodOrigin('theirs'), createPodOrigin('any', { namespace: 'team' })];
   for (const origin of origins) {
     await writeLines(origin, 1, [origin.pod]);
-    const lost = { source: origin.pod, lane: 'logs', count: 7, timeMs: startMs };
-    const gap: LogGap = { origin: { node: 'node-1', ...origin }, ...lost };
+    const gapFields = { source: origin.pod, lane: 'logs', count: 7, timeMs: startMs };
+    const gap: LogGap = { origin: { node: 'node-1', ...origin }, ...gapFields };
     await run(gaps.add(gap));
   }
   for (const lane of ['logs', 'spans'])
@@ -194,12 +194,12 @@ t.test('lines, histogram and gaps have only the pods whose logs the reader may g
 
 t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier lines', async (t) => {
   const { writeLines, queryHistory, store } = await simulatedStore();
-  await writeLines(originOf('quiet'), 0, ['quiet']);
-  await writeLines(originOf('flood'), 0, ['before the flood']);
-  const flood = numbered(100, 'x'.repeat(1_000));
+  await writeLines(createPodOrigin('quiet'), 0, ['quiet']);
+  await writeLines(createPodOrigin('flood'), 0, ['before the flood']);
+  const flood = numberedLines(100, 'x'.repeat(1_000));
   for (let step = 0; step < 200; step++) {
-    await writeLines(originOf('flood'), step * 200, flood);
-    await writeLines(originOf('busy'), step * 200, ['y'.repeat(1_000)]);
+    await writeLines(createPodOrigin('flood'), step * 200, flood);
+    await writeLines(createPodOrigin('busy'), step * 200, ['y'.repeat(1_000)]);
   }
   t.strictSame(textsOf(await queryHistory({ pod: 'quiet' })), ['quiet']);
   t.equal((await queryHistory({ pod: 'busy' })).lines.length, 200);
@@ -210,7 +210,7 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
     retainedCount > 2_000 && retainedCount < 3_000,
     `the flood fills only the space reserved for floods: ${retainedCount} lines`,
   );
-  await writeLines(originOf('flood'), 120_000, ['calm again']);
+  await writeLines(createPodOrigin('flood'), 120_000, ['calm again']);
   t.strictSame(
     store.cursor('uid-flood'),
     { position: 'at 403', number: 403 },

@@ -29,12 +29,12 @@ export function readerWith(allows: (permission: Permission) => boolean, isOperat
   return {
     isOperator,
     requireOperator: () => isOperator || refuse(),
-    may: async (permission) => allows(permission),
+    isAllowed: async (permission) => allows(permission),
     require: async (permission) => void (allows(permission) || refuse()),
   };
 }
 
-export function originOf(pod: string, overrides: Partial<ContainerOrigin> = {}): ContainerOrigin {
+export function createPodOrigin(pod: string, overrides: Partial<ContainerOrigin> = {}): ContainerOrigin {
   const uid = `uid-${pod}`;
   return { namespace: 'default', pod, uid, container: 'main', owners: [], labels: {}, restarts: 0, ...overrides };
 }

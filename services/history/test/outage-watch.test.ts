@@ -113,13 +113,13 @@ async function reportedImmediately({
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
-  const lostMs = telemetry.tracer.nowMs() - lostForMs;
+  const lostAtMs = telemetry.tracer.nowMs() - lostForMs;
   const unselected = serviceTo(8_080);
   const selecting = { ...unselected, spec: { ...unselected.spec, selector: { app: 'web' } } };
-  const edits = createEditQuery(editsOf([lostMs - 60_000, selecting], [lostMs, unselected]));
+  const edits = createEditQuery(editsOf([lostAtMs - 60_000, selecting], [lostAtMs, unselected]));
   const endpoints = new EndpointSeries(() => undefined);
-  endpoints.load({ service: 'shop/web', timeMs: lostMs - 60_000, ready: 1 });
-  endpoints.load({ service: 'shop/web', timeMs: lostMs, ready: 0 });
+  endpoints.load({ service: 'shop/web', timeMs: lostAtMs - 60_000, ready: 1 });
+  endpoints.load({ service: 'shop/web', timeMs: lostAtMs, ready: 0 });
   let outageCount = 0;
   const watch = new OutageWatch({
     world,
@@ -130,7 +130,7 @@ async function reportedImmediately({
     collectEvidence: () => createFakeEvidence([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
     store: () => outageCount++,
   });
-  watch.scheduleCheck(webService, lostMs).dueAtMs -= lateMs;
+  watch.scheduleCheck(webService, lostAtMs).dueAtMs -= lateMs;
   await simulation.run({ untilMs: 750 });
   return outageCount;
 }

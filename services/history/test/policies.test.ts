@@ -11,7 +11,7 @@ type Labels = Record<string, string>;
 
 const nowMs = 140_000;
 
-function namespaceWith(labels: Labels): Namespace {
+function createNamespace(labels: Labels): Namespace {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } };
 }
 
@@ -66,7 +66,7 @@ function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number
       object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
     }),
   );
-  const evidence = createFakeEvidence([namespaceWith(labelVersions[1]), webPod, clientPod, service, policy], {
+  const evidence = createFakeEvidence([createNamespace(labelVersions[1]), webPod, clientPod, service, policy], {
     nowMs,
     edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
     failedConnections: async () => [

@@ -9,10 +9,10 @@ import type { ConnectionRecord } from '../src/services/connection-series.js';
 import type { EndpointRecord } from '../src/services/endpoint-series.js';
 import { decodeBlocks, parseLines } from '../src/storage/block.js';
 
-const [folder, output, environment] = process.argv.slice(2);
-if (output === undefined) throw new Error('usage: record-main.js HISTORY_FOLDER FILE.json.gz [compose]');
+const [folder, outputPath, environment] = process.argv.slice(2);
+if (outputPath === undefined) throw new Error('usage: record-main.js HISTORY_FOLDER FILE.json.gz [compose]');
 
-function linesOf<Line>(logName: string): Line[] {
+function readLogRecords<Line>(logName: string): Line[] {
   return readdirSync(`${folder}/${logName}`)
     .filter((name) => /\.(open|segment)$/.test(name))
     .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
@@ -20,9 +20,9 @@ function linesOf<Line>(logName: string): Line[] {
     .flatMap(({ body }) => parseLines<Line>(body));
 }
 
-const records = linesOf<StepRecord>('steps');
-const samples = linesOf<ConnectionRecord>('connections').sort((a, b) => a.fromMs - b.fromMs);
-const points = linesOf<EndpointRecord | BackendRecord>('endpoints');
+const records = readLogRecords<StepRecord>('steps');
+const samples = readLogRecords<ConnectionRecord>('connections').sort((a, b) => a.fromMs - b.fromMs);
+const points = readLogRecords<EndpointRecord | BackendRecord>('endpoints');
 const endpoints = points.filter((point) => 'ready' in point);
 const backends = points.filter((point) => 'pods' in point);
 const isForService = (name: string) => (record: { readonly service: string }) => record.service === name;
@@ -40,4 +40,4 @@ const evidence: Evidence = {
   isCompose: environment === 'compose',
   nowMs: Math.max(records.at(-1)?.timeMs ?? 0, samples.at(-1)?.toMs ?? 0),
 };
-writeFileSync(output, gzipSync(JSON.stringify(evidence)));
+writeFileSync(outputPath, gzipSync(JSON.stringify(evidence)));

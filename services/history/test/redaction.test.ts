@@ -9,9 +9,9 @@ import { gatherEvidence, noRecordedEvidence } from '../src/diagnosis/evidence.js
 import { changedFields } from '../src/diagnosis/fields.js';
 
 const secretValue = 'Zebra4';
-const longValue = `${secretValue} "x"/&horse-battery-staple`;
+const longSecretValue = `${secretValue} "x"/&horse-battery-staple`;
 /** Matches either secret value, also in base64. */
-const leak = /Zebra|battery|WmVicm/;
+const leakPattern = /Zebra|battery|WmVicm/;
 const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
 
 const createObject = (kind: string, fieldCases: object): KubeObject => ({
@@ -73,7 +73,7 @@ const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])
 t.test('each destination shows only the fields that its policy allows', async (t) => {
   for (const [input, ...expected] of fields) {
     const showing = Object.entries(destinations).filter(([, redact]) =>
-      leak.test(JSON.stringify(redact(input))),
+      leakPattern.test(JSON.stringify(redact(input))),
     );
     t.strictSame(
       showing.map(([name]) => name),
@@ -85,7 +85,7 @@ t.test('each destination shows only the fields that its policy allows', async (t
   }
 });
 
-const secret = createObject('Secret', { data: { short: btoa(secretValue), long: btoa(longValue) } });
+const secret = createObject('Secret', { data: { short: btoa(secretValue), long: btoa(longSecretValue) } });
 const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
 
 function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
@@ -105,21 +105,21 @@ function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
 }
 
 /** A reason, a message, and the part of it that must survive. */
-const messages = [
+const messageCases = [
   ['RunContainerError', `exec: "server ${secretValue}": executable file not found in $PATH`, 'file not found'],
   ['RunContainerError', 'exec: "servr": executable file not found in $PATH', 'servr'],
-  ['Failed', `Error: exec: ${JSON.stringify(longValue)}: permission denied`, 'permission denied'],
+  ['Failed', `Error: exec: ${JSON.stringify(longSecretValue)}: permission denied`, 'permission denied'],
   ['CreateContainerConfigError', `subPath "../${secretValue}" of volume "a" leaves the volume`, 'not kept'],
   ['CreateContainerConfigError', "couldn't find key password in Secret shop/web", 'key password in Secret'],
   ['PostStartHookError', `command 'login' exited with 1: ${btoa(secretValue)}`, 'exited with 1'],
-  ['Unhealthy', `Readiness probe failed: wrong ${encodeURIComponent(longValue)}`, 'Readiness probe failed: '],
-  ['Unhealthy', `Liveness probe failed: ${longValue.slice(-15, -2)}`, 'Liveness probe failed: '],
+  ['Unhealthy', `Readiness probe failed: wrong ${encodeURIComponent(longSecretValue)}`, 'Readiness probe failed: '],
+  ['Unhealthy', `Liveness probe failed: ${longSecretValue.slice(-15, -2)}`, 'Liveness probe failed: '],
   ['Unhealthy', 'Startup probe failed: HTTP probe failed with statuscode: 500', 'statuscode: 500'],
   ['FailedMount', `cannot mount smb://u:${secretValue}@files/a`, '@files/a'],
 ] as const;
 
 t.test('no destination shows a Secret that a runtime, hook, probe or Event quotes', async (t) => {
-  for (const [reason, message, retainedText] of messages) {
+  for (const [reason, message, retainedText] of messageCases) {
     const status = { state: { waiting: { reason, message } }, lastState: { terminated: { message } } };
     const pod = { ...podWithSecret, status: { containerStatuses: [status] } };
     const event = createObject('Event', {
@@ -138,10 +138,10 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
         incident: await createEvidence([pod, event, secret], false).list(kind),
       };
       for (const [name, output] of Object.entries(outputs)) {
-        t.notMatch(JSON.stringify(output), leak, `${name} hides the value in ${kind} ${reason}`);
+        t.notMatch(JSON.stringify(output), leakPattern, `${name} hides the value in ${kind} ${reason}`);
         t.match(JSON.stringify(output), retainedText, `${name} keeps "${retainedText}"`);
       }
-      t.notMatch(JSON.stringify([destinations.live(input), destinations.history(input)]), leak);
+      t.notMatch(JSON.stringify([destinations.live(input), destinations.history(input)]), leakPattern);
     }
   }
 });

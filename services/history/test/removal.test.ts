@@ -41,7 +41,7 @@ async function setUp() {
     crashScheduler: () => simulation.crash('scheduler-0'),
     stopHistory: () => run(history.running.stop()),
     startHistory: () => run(startHistory()),
-    incidents: async () => {
+    listIncidents: async () => {
       const { incidents } = await run(queryHistory<IncidentList>('incidents'));
       return incidents.map(({ title, state }) => `${title}: ${state}`);
     },
@@ -50,14 +50,14 @@ async function setUp() {
 
 await t.test("a removal leaves no open incident, and the component's name can be reused", async (t) => {
   const fixture = await setUp();
-  const { components, advanceSeconds, queryHistory, incidents } = fixture;
+  const { components, advanceSeconds, queryHistory, listIncidents } = fixture;
   fixture.announceRemoval();
   await advanceSeconds(0.1);
   fixture.crashScheduler();
   await advanceSeconds(1);
   components.set(addressesOf('supervisor'));
   await advanceSeconds(5);
-  t.strictSame(await incidents(), ['scheduler-0 was removed: resolved']);
+  t.strictSame(await listIncidents(), ['scheduler-0 was removed: resolved']);
   t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, []);
   const readLogMessages = async () =>
     (await queryHistory<LogResponse>('logs', { component: 'scheduler-0' })).lines.map(
@@ -75,7 +75,7 @@ await t.test("a removal leaves no open incident, and the component's name can be
   );
   fixture.crashScheduler();
   await advanceSeconds(5);
-  t.strictSame(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
+  t.strictSame(await listIncidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
   const { steps } = await queryHistory<Incident>('incident', { id: 1 });
   t.strictSame(
     steps.map(({ kind }) => kind),
@@ -84,24 +84,24 @@ await t.test("a removal leaves no open incident, and the component's name can be
 });
 
 await t.test('the incident of a failed component ends when it leaves the cluster', async (t) => {
-  const { components, advanceSeconds, incidents, crashScheduler } = await setUp();
+  const { components, advanceSeconds, listIncidents, crashScheduler } = await setUp();
   crashScheduler();
   await advanceSeconds(120);
-  t.strictSame(await incidents(), ['scheduler-0 went down: ongoing']);
+  t.strictSame(await listIncidents(), ['scheduler-0 went down: ongoing']);
   components.set(addressesOf('supervisor'));
   await advanceSeconds(5);
-  t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
+  t.strictSame(await listIncidents(), ['scheduler-0 went down: resolved']);
 });
 
 await t.test("a failed component's incident ends if it is removed while history-0 is down", async (t) => {
-  const { components, advanceSeconds, incidents, crashScheduler, stopHistory, startHistory } = await setUp();
+  const { components, advanceSeconds, listIncidents, crashScheduler, stopHistory, startHistory } = await setUp();
   crashScheduler();
   await advanceSeconds(120);
   await stopHistory();
   components.set(addressesOf('supervisor'));
   await startHistory();
   await advanceSeconds(5);
-  t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
+  t.strictSame(await listIncidents(), ['scheduler-0 went down: resolved']);
 });
 
 for (const isHistoryRunning of [true, false])

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createFinding } from '../src/diagnosis/findings.js';
-import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
+import { type OutageContext, detectOutage } from '../src/services/outage-rules.js';
 
 const target = { kind: 'Service', namespace: 'default', name: 'web' } as const;
 
@@ -14,13 +14,13 @@ function outageSinceMs(fromMs: number, nowMs: number, predatesStart = true) {
     target,
     nowMs,
     suspectedSinceMs: fromMs,
-    lostMs: undefined,
+    endpointsLostAtMs: undefined,
     traffic,
     trafficSinceMs: 0,
     predatesStart,
     isRollingOut: false,
   };
-  return outageOf(createFinding('broken', target, 'fails for some connections'), context)?.sinceMs;
+  return detectOutage(createFinding('broken', target, 'fails for some connections'), context)?.sinceMs;
 }
 
 t.test('unexplained failures right after a restart are an outage only if they last for 30 s', async (t) => {

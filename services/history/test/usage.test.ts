@@ -45,39 +45,39 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
       otel: {},
       stopping: signal,
     };
-    return { folder, keeper: await recordUsage(context) };
+    return { folder, recorder: await recordUsage(context) };
   };
-  let opened = await runUntilDone(simulation, open());
+  let openStore = await runUntilDone(simulation, open());
   const required: (Permission | string)[] = [];
   const reader: Reader = {
     isOperator: false,
     requireOperator: (what) => void required.push(what),
-    may: async () => true,
+    isAllowed: async () => true,
     require: async (permission) => void required.push(permission),
   };
   return {
     startMs,
     required,
-    partStatuses: () => opened.folder.status(),
+    partStatuses: () => openStore.folder.status(),
     /** Adds a sample of the time `atMs` after the start. */
     addSample: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
       const timeMs = startMs + atMs;
       nowMs = Math.max(nowMs, timeMs);
       const body = Buffer.from(`${JSON.stringify(sampleOf({ scope: 'pods', timeMs, node }, pods))}\n`);
       const head = { fromMs: timeMs, toMs: timeMs, cursor: { source: node, run: 1, last: atMs } };
-      await runUntilDone(simulation, Promise.resolve(opened.keeper.lanes.usage?.append(head, body)));
+      await runUntilDone(simulation, Promise.resolve(openStore.recorder.lanes.usage?.append(head, body)));
     },
     queryHistory: async (query: Partial<UsageQuery> | Record<string, unknown>): Promise<UsageResponse> => {
       const fields = { scope: 'pods', sinceMs: startMs, ...query };
       return (await runUntilDone(
         simulation,
-        Promise.resolve(opened.keeper.methods.usage?.({ fields, reader, signal })),
+        Promise.resolve(openStore.recorder.methods.usage?.({ fields, reader, signal })),
       )) as UsageResponse;
     },
     restart: async (removed?: string) => {
-      await runUntilDone(simulation, opened.folder.close());
+      await runUntilDone(simulation, openStore.folder.close());
       if (removed !== undefined) await runUntilDone(simulation, world.disk.remove(removed));
-      opened = await runUntilDone(simulation, open());
+      openStore = await runUntilDone(simulation, open());
     },
   };
 }

@@ -26,10 +26,10 @@ export class LocalAddresses {
 
   /**
    * Returns the desired addresses that the interface does not have, because it was not found or `ip` failed.
-   * `inUse` are not removed, so that open connections survive the deletion of their Service.
+   * `addressesInUse` are not removed, so that open connections survive the deletion of their Service.
    */
-  async sync(desiredAddresses: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
-    this.#work = this.#work.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...inUse])));
+  async sync(desiredAddresses: ReadonlySet<string>, addressesInUse: readonly string[] = []): Promise<ReadonlySet<string>> {
+    this.#work = this.#work.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...addressesInUse])));
     await this.#work;
     return new Set([...desiredAddresses].filter((address) => !this.#assignedAddresses.has(address)));
   }
@@ -54,7 +54,7 @@ export class LocalAddresses {
     const { device } = this.#options;
     if ('name' in device) return device.name;
     // `7: kl-1234abcd    inet6 fd00::1/128 scope global nodad ...`
-    const line = await this.#ip(['-o', 'addr', 'show', 'to', device.address]);
+    const line = await this.#runIp(['-o', 'addr', 'show', 'to', device.address]);
     return line?.split(/\s+/)[1];
   }
 
@@ -63,11 +63,11 @@ export class LocalAddresses {
     const addressArgs = address.includes(':')
       ? [`${address}/128`, 'dev', device, 'nodad']
       : [`${address}/32`, 'dev', device];
-    return (await this.#ip(['addr', action, ...addressArgs])) !== undefined;
+    return (await this.#runIp(['addr', action, ...addressArgs])) !== undefined;
   }
 
   /** Returns the output, or undefined after an error. */
-  async #ip(args: readonly string[]): Promise<string | undefined> {
+  async #runIp(args: readonly string[]): Promise<string | undefined> {
     const { world, log } = this.#options;
     try {
       const { exitCode, stdout, stderr } = await world.processes.run({

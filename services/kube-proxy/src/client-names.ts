@@ -41,7 +41,7 @@ export class ClientNames {
    * limit.
    */
   readonly #socketOwners: SocketOwners;
-  #nextSearchMs = 0;
+  #nextSearchAtMs = 0;
   #searches = 0;
   #isStopped = false;
   #podWatch: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['localPodAt'] } | undefined;
@@ -67,7 +67,7 @@ export class ClientNames {
       socketPair.service.address === '127.0.0.1' || hopStart.service.startsWith(`${systemServices.ingress}:`);
     const maySearch = isWatched && hopStart.protocol === 'TCP' && !isExternalEntry;
     if (!maySearch || this.#searches >= searchesMax) return {};
-    if (world.clock.monotonicMs() < this.#nextSearchMs || !podsAreProcesses()) return {};
+    if (world.clock.monotonicMs() < this.#nextSearchAtMs || !podsAreProcesses()) return {};
     const search = this.#processAddress(socketPair);
     onSearch(search);
     return search.then((address) => this.#identifyByAddress(address, hopStart));
@@ -105,7 +105,7 @@ export class ClientNames {
     const address = await this.#socketOwners.podAddressAsync({ protocol: 'TCP', ...socketPair });
     this.#searches -= 1;
     const cooldownMs = (world.clock.monotonicMs() - startMs) / searchShare;
-    this.#nextSearchMs = Math.max(this.#nextSearchMs, startMs - searchBurstMs) + cooldownMs;
+    this.#nextSearchAtMs = Math.max(this.#nextSearchAtMs, startMs - searchBurstMs) + cooldownMs;
     return address;
   }
 

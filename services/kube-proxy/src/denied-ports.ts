@@ -28,8 +28,8 @@ export class DeniedPorts {
     if (this.#reported.size === 0) log.warn({ service }, lowPortsAdvice);
     if (this.#reported.has(key)) return;
     this.#reported.add(key);
-    const [oldest = ''] = this.#reported;
-    if (this.#reported.size > reportedMax) this.#reported.delete(oldest);
+    const [oldestKey = ''] = this.#reported;
+    if (this.#reported.size > reportedMax) this.#reported.delete(oldestKey);
     const serviceObject = findService(key);
     if (serviceObject !== undefined)
       recordEvent(serviceObject, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });

@@ -1,6 +1,6 @@
 import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab/component';
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
-import { currentValueOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { HandshakeMeter } from './handshake-meter.js';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
@@ -15,9 +15,9 @@ export interface Forward {
 }
 
 export interface EndpointConfig extends ComponentConfig {
-  readonly forwards: MayChange<readonly Forward[]>;
+  readonly forwards: MaybeLive<readonly Forward[]>;
   /** Maps the names that traces show to backend addresses. A backend without a name is shown as its host. */
-  readonly names?: MayChange<Readonly<Record<string, Address>>>;
+  readonly names?: MaybeLive<Readonly<Record<string, Address>>>;
 }
 
 /** Parses `HOST:PORT=HOST:PORT,HOST:PORT`. Throws a FlagError that shows this format. */

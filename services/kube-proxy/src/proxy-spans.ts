@@ -23,11 +23,11 @@ export class ProxySpans {
   }
 
   /** `service` is the namespace/name of the changed Service. */
-  note(service: string, trace: Traceparent | undefined): void {
+  recordServiceChange(service: string, trace: Traceparent | undefined): void {
     if (isSampled(trace)) setBounded(this.#changedServices, service, trace);
   }
 
-  noteEndpoint(change: EndpointChange, trace: Traceparent | undefined): void {
+  recordEndpointChange(change: EndpointChange, trace: Traceparent | undefined): void {
     if (this.#endpointChanges.length < pendingEntriesMax) this.#endpointChanges.push({ change, trace });
   }
 

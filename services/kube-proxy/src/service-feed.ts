@@ -56,7 +56,7 @@ export class ServiceFeed {
     const deleted = () => this.#handleChange();
     this.services.addHandlers({
       changed: ({ metadata }, _old, trace) =>
-        this.#handleChange(() => spans.note(`${metadata.namespace}/${metadata.name}`, trace)),
+        this.#handleChange(() => spans.recordServiceChange(`${metadata.namespace}/${metadata.name}`, trace)),
       deleted,
     });
     this.slices.addHandlers({
@@ -99,10 +99,10 @@ export class ServiceFeed {
     const { spans } = this.#options;
     const { namespace, labels } = slice.metadata;
     const service = labels?.[serviceNameLabel] ?? '';
-    spans.note(`${namespace}/${service}`, trace);
+    spans.recordServiceChange(`${namespace}/${service}`, trace);
     // The initial list does not count as a change.
     if (!this.slices.synced) return;
     for (const change of endpointChanges({ namespace, service }, oldSlice?.endpoints ?? [], slice.endpoints ?? []))
-      spans.noteEndpoint(change, trace);
+      spans.recordEndpointChange(change, trace);
   }
 }

@@ -3,7 +3,7 @@ import { Client, connectApiserver, EventRecorder, Informer } from '@kubelab/clie
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { TableWatch } from '@kubelab/component';
 import { HopRecorder } from '@kubelab/telemetry/connections';
-import { type MayChange, serveWire } from '@kubelab/wire';
+import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import { LocalAddresses } from './addresses.js';
 import { ClientNames } from './client-names.js';
@@ -29,7 +29,7 @@ const resyncMs = 10_000;
 const addressRetryMs = 1_000;
 
 export interface KubeProxyConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly nodeName: string;
   readonly nodeIp: string;
   /** The node's second InternalIP, in a cluster with both IP families. */
@@ -118,7 +118,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   };
   const watchOptions = { world, log, client, nodeName: config.nodeName, onChange: scheduleSync };
   const allNodes = new ClusterNodes(watchOptions);
-  const rules = kernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
+  const rules = createKernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
   const served = [config.debug, faults.service()];
   const server = await serveWire(context, { address: config.listen, tls, services: served });
@@ -186,7 +186,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
       timers: world.timers,
       telemetry,
       role: 'kube-proxy',
-      identify: dependencies.clientIdentifier.identify,
+      identifyClient: dependencies.clientIdentifier.identify,
       isAlwaysWatched: config.simulatedPlane !== undefined,
     }),
     spans: dependencies.spans,
@@ -206,7 +206,7 @@ function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
 }
 
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */
-function kernelRules(
+function createKernelRules(
   { proxyMode, nodeName, nodeIp, nodeIpv6, network, simulatedPlane }: KubeProxyConfig,
   dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'listNodes' | 'watch'>,
 ): NodeServices | undefined {

@@ -49,12 +49,12 @@ t.test(
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('kube-proxy');
-    const logged: string[] = [];
+    const logLines: string[] = [];
     const { log } = createTelemetry({
       component: 'kube-proxy',
       instance: 'test',
       world,
-      destination: { write: (line) => logged.push(line) },
+      destination: { write: (line) => logLines.push(line) },
     });
     const events: string[] = [];
     const metadata = { name: 'web', namespace: 'default' };
@@ -71,7 +71,7 @@ t.test(
       new Binding({ world, log, listen, service, onDenied, address: '127.96.0.9:80' });
     }
     await simulation.run({ untilMs: 10_000, until: () => false });
-    t.equal(logged.length, 1);
+    t.equal(logLines.length, 1);
     t.equal(events.length, 1);
     t.match(events[0], /^web: .*net\.ipv4\.ip_unprivileged_port_start/);
   },

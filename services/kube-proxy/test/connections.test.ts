@@ -35,7 +35,7 @@ function createDependencies(role: Hop['role']) {
   return { world, telemetry, hops: new HopRecorder({ timers: world.timers, telemetry, role }) };
 }
 
-function listener(host: string, port: number, backends: readonly Backend[]) {
+function createListener(host: string, port: number, backends: readonly Backend[]) {
   return { key: host, host, port, service: 'default/web:http', backends, affinityMs: undefined };
 }
 
@@ -75,8 +75,8 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
     });
   // Sends a request through both proxies, and returns the joined connection record with its route.
   const sendRequest = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
-    balancer.apply([{ ...listener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
-    proxy.apply([listener(hosts.proxy, port, backends)]);
+    balancer.apply([{ ...createListener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
+    proxy.apply([createListener(hosts.proxy, port, backends)]);
     await Promise.all([balancer.settled(), proxy.settled()]);
     finishedHopCount = 0;
     const client = connect({ host: hosts.balancer, port });
@@ -120,7 +120,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
   });
   for (const [index, targets] of [[hosts.dead, hosts.pod], [hosts.dead], [hosts.pod]].entries()) {
     proxy.apply([
-      listener(
+      createListener(
         hosts.proxy,
         port,
         targets.map((host) => ({ host, port, name: host })),
@@ -151,7 +151,7 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
   await once(client.bind(0, hosts.pod), 'listening');
   t.teardown(() => client.close());
   const { port } = client.address();
-  const rules = (host: string) => [listener(hosts.proxy, port, [{ host, port, name: host }])];
+  const rules = (host: string) => [createListener(hosts.proxy, port, [{ host, port, name: host }])];
   for (const passes of [true, false]) {
     let datagramCount = 0;
     const forwardDatagram = () => {
@@ -161,7 +161,7 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
     };
     const link = {
       forwardDatagram,
-      isClear: () => false,
+      isUnaffected: () => false,
       scheduleChunk: () => () => 0,
       resets: () => false,
       delayMs: () => 0,
@@ -200,7 +200,7 @@ t.test(
       ...dependencies,
       timers: world.timers,
       role: 'kube-proxy',
-      identify: ({ source }, _isWatched, searching) => {
+      identifyClient: ({ source }, _isWatched, searching) => {
         const [address = '', clientPort] = source.split(':');
         socketPair.client = { address, port: Number(clientPort) };
         searching(new Promise(() => undefined));
@@ -208,7 +208,7 @@ t.test(
       },
     });
     const proxy = new TcpProxy({ ...dependencies, hops });
-    proxy.apply([listener(hosts.proxy, port, [{ name: 'web', host: hosts.pod, port }])]);
+    proxy.apply([createListener(hosts.proxy, port, [{ name: 'web', host: hosts.pod, port }])]);
     await proxy.settled();
     const child = spawn(process.execPath, ['-e', `net.connect(${port}, '${hosts.proxy}').write('hi')`], {
       env: { POD_IP: '10.1.2.3' },
@@ -235,7 +235,7 @@ t.test('a connection that a fault resets is counted as failed', async (t) => {
   counter.add = (_port, outcome) => void outcomes.push(outcome);
   const link = {
     forwardDatagram: () => true,
-    isClear: () => false,
+    isUnaffected: () => false,
     scheduleChunk: () => () => 0,
     resets: () => true,
     delayMs: () => 0,
@@ -247,7 +247,7 @@ t.test('a connection that a fault resets is counted as failed', async (t) => {
     proxy.stop();
     server.close();
   });
-  proxy.apply([listener(hosts.proxy, port, [{ name: 'web-1', host: hosts.pod, port }])]);
+  proxy.apply([createListener(hosts.proxy, port, [{ name: 'web-1', host: hosts.pod, port }])]);
   await proxy.settled();
   const client = connect({ host: hosts.proxy, port }).resume();
   client.write('ask');

@@ -88,20 +88,20 @@ async function backendNameAt(port: number): Promise<string> {
   return line;
 }
 
-function startProxy(t: Test, drainMs?: number): { proxy: TcpProxy; logged: string[] } {
-  const logged: string[] = [];
+function startProxy(t: Test, drainMs?: number): { proxy: TcpProxy; logLines: string[] } {
+  const logLines: string[] = [];
   const telemetry = createTelemetry({
     component: 'kube-proxy',
     instance: 'test',
     world,
-    destination: { write: (line) => logged.push(line) },
+    destination: { write: (line) => logLines.push(line) },
   });
   const proxy = new TcpProxy({ world, telemetry, ...(drainMs === undefined ? {} : { drainMs }) });
   t.teardown(() => proxy.stop());
-  return { proxy, logged };
+  return { proxy, logLines };
 }
 
-const listener = (port: number, backends: readonly Backend[], affinityMs?: number): DesiredListener => ({
+const createListener = (port: number, backends: readonly Backend[], affinityMs?: number): DesiredListener => ({
   key: `${host}:${port}`,
   host,
   port,
@@ -114,7 +114,7 @@ t.test('connections are distributed round robin', async (t) => {
   const backends = await Promise.all(['a', 'b', 'c'].map((name) => startBackend(t, name)));
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([listener(port, backends)]);
+  proxy.apply([createListener(port, backends)]);
   await proxy.settled();
   const backendNames: string[] = [];
   for (let index = 0; index < 9; index += 1) backendNames.push(await backendNameAt(port));
@@ -125,12 +125,12 @@ t.test('a client with session affinity stays with its backend', async (t) => {
   const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([listener(port, backends, 60_000)]);
+  proxy.apply([createListener(port, backends, 60_000)]);
   await proxy.settled();
   const firstBackend = await backendNameAt(port);
   t.strictSame([await backendNameAt(port), await backendNameAt(port)], [firstBackend, firstBackend]);
   proxy.apply([
-    listener(
+    createListener(
       port,
       backends.filter(({ name }) => name !== firstBackend),
       60_000,
@@ -144,11 +144,11 @@ t.test('connections skip a backend that refuses them, and are reset if all backe
   const deadBackend = { host: '127.0.0.1', port: 1, name: 'dead' };
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([listener(port, [deadBackend, liveBackend, { ...deadBackend, port: 2 }])]);
+  proxy.apply([createListener(port, [deadBackend, liveBackend, { ...deadBackend, port: 2 }])]);
   await proxy.settled();
   const backendNames = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
   t.strictSame(new Set(backendNames), new Set(['alive']));
-  proxy.apply([listener(port, [deadBackend])]);
+  proxy.apply([createListener(port, [deadBackend])]);
   t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
 });
 
@@ -156,11 +156,11 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
   const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([listener(port, [a])]);
+  proxy.apply([createListener(port, [a])]);
   await proxy.settled();
   const existingClient = dial(port);
   t.equal(await existingClient.readLine(), 'a');
-  proxy.apply([listener(port, [b])]);
+  proxy.apply([createListener(port, [b])]);
   t.strictSame([await backendNameAt(port), await backendNameAt(port)], ['b', 'b']);
   existingClient.socket.write('still here\n');
   t.equal(await existingClient.readLine(), 'still here');
@@ -173,7 +173,7 @@ t.test(
     const a = await startBackend(t, 'a');
     const { proxy } = startProxy(t, 400);
     const port = await findFreePort();
-    proxy.apply([listener(port, [a])]);
+    proxy.apply([createListener(port, [a])]);
     await proxy.settled();
     const existingClient = dial(port);
     t.equal(await existingClient.readLine(), 'a');
@@ -189,7 +189,7 @@ t.test(
 t.test('a connection outlives its Service, and keeps its address in use', async (t) => {
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([listener(port, [await startBackend(t, 'a')])]);
+  proxy.apply([createListener(port, [await startBackend(t, 'a')])]);
   await proxy.settled();
   const existingClient = dial(port);
   t.equal(await existingClient.readLine(), 'a');
@@ -217,7 +217,7 @@ t.test('connections that plain round robin would have sent to a dead backend cou
   });
   t.teardown(() => proxy.stop());
   const port = await findFreePort();
-  proxy.apply([listener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')])]);
+  proxy.apply([createListener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')])]);
   await proxy.settled();
   for (let index = 0; index < 4; index += 1) await backendNameAt(port);
   t.strictSame(outcomes, ['retried', 'succeeded', 'retried', 'succeeded'], 'one of two endpoints is dead');
@@ -225,15 +225,15 @@ t.test('connections that plain round robin would have sent to a dead backend cou
 
 t.test('a NodePort that another process uses is logged once, and served when it is free', async (t) => {
   const a = await startBackend(t, 'a');
-  const { proxy, logged } = startProxy(t);
+  const { proxy, logLines } = startProxy(t);
   const otherServer = createServer((socket) => socket.end('other\n'));
   const port = await listen(otherServer, host, 0);
   const unusedPort = await findFreePort();
-  proxy.apply([listener(port, [a]), listener(unusedPort, [a])]);
+  proxy.apply([createListener(port, [a]), createListener(unusedPort, [a])]);
   await proxy.settled();
   t.strictSame(proxy.boundAddresses(), [`${host}:${unusedPort}`], 'the other ports are served');
   await world.timers.sleep(600);
-  const warnings = logged.filter((line) => line.includes('in use'));
+  const warnings = logLines.filter((line) => line.includes('in use'));
   t.equal(warnings.length, 1);
   t.match(warnings[0], `"address":"${host}:${port}"`);
   t.equal(await backendNameAt(port), 'other');
@@ -244,13 +244,13 @@ t.test('a NodePort that another process uses is logged once, and served when it 
 
 t.test('an address that this machine does not have is logged, and others are served', async (t) => {
   const a = await startBackend(t, 'a');
-  const { proxy, logged } = startProxy(t);
+  const { proxy, logLines } = startProxy(t);
   const port = await findFreePort();
-  const unbindable = { ...listener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
-  proxy.apply([unbindable, listener(port, [a])]);
+  const unbindable = { ...createListener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
+  proxy.apply([unbindable, createListener(port, [a])]);
   await proxy.settled();
   t.equal(await backendNameAt(port), 'a');
-  t.match(logged.join(''), /"level":"warn".*192\.0\.2\.1.*cannot be bound/);
+  t.match(logLines.join(''), /"level":"warn".*192\.0\.2\.1.*cannot be bound/);
 });
 
 t.test(
@@ -259,7 +259,7 @@ t.test(
     const { proxy } = startProxy(t);
     const port = await findFreePort();
     const podIp = '127.96.7.8';
-    const spec = { ...listener(port, [{ host: podIp, port, name: 'pod' }]), afterBackend: true };
+    const spec = { ...createListener(port, [{ host: podIp, port, name: 'pod' }]), afterBackend: true };
     proxy.apply([spec]);
     await proxy.settled();
     t.strictSame(proxy.boundAddresses(), []);
@@ -274,7 +274,7 @@ t.test(
 t.test('a hostPort does not wait for a pod in a separate network namespace', async (t) => {
   const { proxy } = startProxy(t);
   const port = await findFreePort();
-  proxy.apply([{ ...listener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
+  proxy.apply([{ ...createListener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
   await proxy.settled();
   t.strictSame(proxy.boundAddresses(), [`${host}:${port}`]);
 });

@@ -3,7 +3,7 @@
 import t from 'tap';
 import { withFallbackPorts } from '../src/rules/fallback-ports.js';
 
-const listener = (port: number) => ({
+const createListener = (port: number) => ({
   key: `127.96.0.9:${port}`,
   host: '127.96.0.9',
   port,
@@ -14,11 +14,11 @@ const listener = (port: number) => ({
 
 t.test('only privileged Service ports get a fallback, which never replaces a declared port', async (t) => {
   const declaredListeners = [
-    ...[80, 443, 1_024, 61_443].map(listener),
-    { ...listener(81), isHostPort: true as const },
+    ...[80, 443, 1_024, 61_443].map(createListener),
+    { ...createListener(81), isHostPort: true as const },
   ];
   t.strictSame(withFallbackPorts(declaredListeners), [
     ...declaredListeners,
-    { ...listener(61_080), service: 'default/web:80' },
+    { ...createListener(61_080), service: 'default/web:80' },
   ]);
 });

@@ -40,7 +40,7 @@ function podFaults(world: World): PodFaults {
   });
 }
 
-function linkToDb(faults: PodFaults, protocol: 'TCP' | 'UDP'): Link {
+function openLinkToDb(faults: PodFaults, protocol: 'TCP' | 'UDP'): Link {
   const link = faults.openLink(() => ({
     client: { address: addresses.app, port: 1 },
     service: { address: '10.96.0.5', port: 80 },
@@ -55,12 +55,12 @@ function linkToDb(faults: PodFaults, protocol: 'TCP' | 'UDP'): Link {
  * of two UDP datagrams, the delay of a TCP chunk, and whether TCP is reset.
  */
 function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[]): object {
-  const onPath = activeFaults
+  const faultsOnPath = activeFaults
     .map(({ fault }) => fault)
     .filter(({ from, to, oneWay }) => to.name === 'db' || (from.name === 'db' && !oneWay));
-  if (onPath.some(({ kind }) => kind === 'podPartition'))
+  if (faultsOnPath.some(({ kind }) => kind === 'podPartition'))
     return { datagramsMs: [], streamMs: Number.POSITIVE_INFINITY, resets: false };
-  const segments: readonly Omit<PodLinkFault, 'kind'>[] = onPath;
+  const segments: readonly Omit<PodLinkFault, 'kind'>[] = faultsOnPath;
   const delayMs = segments.reduce((sum, segment) => sum + (segment.delayMs ?? 0), 0);
   const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) => (rate ? (packetBytes * 1_000) / rate : 0));
   const firstArrivalMs = transmitMs.reduce((sum, ms) => sum + ms, delayMs);
@@ -96,12 +96,12 @@ t.test(
             fault: { ...pick(faultTemplates), ...podPair, oneWay: pick([true, false]) },
           });
         await faults.set(activeFaults);
-        const tcp = linkToDb(faults, 'TCP');
+        const tcp = openLinkToDb(faults, 'TCP');
         const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.scheduleChunk('toBackend', packetBytes)());
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
         const recordArrival = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
-        const send = (): void => void linkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, recordArrival);
+        const send = (): void => void openLinkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, recordArrival);
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
@@ -120,8 +120,8 @@ t.test('after a fault is healed, queued data is delayed only by the remaining fa
   await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
-  linkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () => arrivalsMs.push(simulation.nowMs - startMs));
-  const holdMs = linkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
+  openLinkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () => arrivalsMs.push(simulation.nowMs - startMs));
+  const holdMs = openLinkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
   t.equal(holdMs(), 100_000);
   await slow.heal();
   await simulation.run({ untilMs: startMs + 1_000 });

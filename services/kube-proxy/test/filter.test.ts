@@ -85,10 +85,10 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
       nodes: [],
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
-  const isolated = (checksOtherNodes: boolean) => [
+  const isolatedAddresses = (checksOtherNodes: boolean) => [
     ...(table(checksOtherNodes).sets.get('ingress')?.elements.keys() ?? []),
   ];
-  t.strictSame([isolated(false), isolated(true)], [[], ['10.244.1.104']]);
+  t.strictSame([isolatedAddresses(false), isolatedAddresses(true)], [[], ['10.244.1.104']]);
   t.strictSame([...(table(true).sets.get('pods')?.elements.keys() ?? [])], ['10.244.1.3']);
 });
 
@@ -118,13 +118,13 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
     return diffTables('TABLE', undefined, buildFilterTable({ ...input, podCidr })).apply;
   };
   const maskHashes = (text: string) => text.replace(/\b[cpn][0-9a-f]{16}\b/g, 'NAME');
-  const ipv4 = commandsFor('10.244.1.0/24')
+  const ipv4Commands = commandsFor('10.244.1.0/24')
     .replaceAll('10.244.1.0/24', 'fd00::/64')
     .replaceAll('10.244.1.', 'fd00::');
   t.match(commandsFor('fd00::/64'), /ip6 saddr fd00::\/64 ip6 saddr != @pods drop/);
   t.equal(
     maskHashes(commandsFor('fd00::/64')),
-    maskHashes(ipv4.replace(/\bip ([sd]addr)/g, 'ip6 $1').replaceAll('ipv4', 'ipv6')),
+    maskHashes(ipv4Commands.replace(/\bip ([sd]addr)/g, 'ip6 $1').replaceAll('ipv4', 'ipv6')),
   );
 });
 
@@ -157,9 +157,9 @@ t.test('policies for DNS use port 53, whichever port the servers listen on', asy
     ],
   };
   const { sets } = rules([allowDns], [createPod('web-0', 3)], [slice]);
-  const listed = [...sets.values()].filter(({ type }) => type.endsWith('inet_service'));
+  const portSets = [...sets.values()].filter(({ type }) => type.endsWith('inet_service'));
   t.strictSame(
-    listed.map(({ elements }) => [...elements.keys()]),
+    portSets.map(({ elements }) => [...elements.keys()]),
     [['192.0.2.53 . udp . 10053']],
   );
 });

@@ -8,7 +8,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { buildBalancerListeners, targetNodes } from '../src/load-balancer/listeners.js';
 import { NodeHealth } from '../src/load-balancer/node-health.js';
-import { noticeOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/notice.js';
+import { publishStatusOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/notice.js';
 import { parsePublishedPorts } from '../src/load-balancer/published-ports.js';
 import { hostCidrs } from '../src/node-hosts.js';
 import { Balancer } from '../src/proxy/balancer.js';
@@ -159,7 +159,7 @@ t.test('the annotation lists the published ports, and unpublished ports get a wa
     { port: 81, nodePort: 32_000 },
     { port: 82 },
   ];
-  const { annotation = '', warnings } = noticeOf(createService({ ports }), published);
+  const { annotation = '', warnings } = publishStatusOf(createService({ ports }), published);
   t.equal(annotation, '80/TCP=127.0.0.1:50099, 80/UDP=none, 81/TCP=none');
   t.match(warnings, [/80\/UDP .* only TCP/, /81\/TCP .* 32000 is not published\. .* in 30080-30099/]);
   const annotatedService = {
@@ -170,7 +170,7 @@ t.test('the annotation lists the published ports, and unpublished ports get a wa
     ports.map((port) => publishedAddress(annotatedService, port)),
     ['127.0.0.1:50099', undefined, undefined, undefined],
   );
-  t.strictSame(noticeOf(createService({ ports: [{ port: 80 }] }), published), {
+  t.strictSame(publishStatusOf(createService({ ports: [{ port: 80 }] }), published), {
     annotation: undefined,
     warnings: [],
   });

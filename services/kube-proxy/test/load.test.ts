@@ -142,10 +142,10 @@ t.test('killing an endpoint breaks only the connections to it', async (t) => {
 
 t.test('large, random, half-open and slow connections do not affect others', async (t) => {
   const { port, serve } = await startProxy(t);
-  const large = Buffer.alloc(50_000_000, 'large');
+  const largeResponse = Buffer.alloc(50_000_000, 'large');
   const server = await startBackend(t, (socket) => {
     socket.once('data', (data) => {
-      if (data.toString() === 'large') socket.end(large);
+      if (data.toString() === 'large') socket.end(largeResponse);
       else {
         socket.write(data);
         echo(socket);
@@ -155,19 +155,19 @@ t.test('large, random, half-open and slow connections do not affect others', asy
   await serve([server]);
   const bytes = Buffer.from(Array.from({ length: 300_000 }, () => world.random.int(256)));
   t.equal(await sendRequest(port, bytes), bytes.toString('latin1'), 'every byte arrives, in order');
-  const idle = Array.from({ length: 100 }, () => connect({ host, port }));
+  const idleClients = Array.from({ length: 100 }, () => connect({ host, port }));
   const slow = Array.from({ length: 20 }, () => {
     const socket = connect({ host, port });
     socket.write('large');
     return socket.pause();
   });
-  for (const socket of [...idle, ...slow]) socket.on('error', () => undefined);
+  for (const socket of [...idleClients, ...slow]) socket.on('error', () => undefined);
   await world.timers.sleep(200);
   const { arrayBuffers } = process.memoryUsage();
-  t.ok(arrayBuffers < large.length + 30_000_000, `${arrayBuffers} bytes in memory`);
+  t.ok(arrayBuffers < largeResponse.length + 30_000_000, `${arrayBuffers} bytes in memory`);
   t.equal(await sendRequest(port, 'quick'), 'quick');
-  t.equal((await sendRequest(port, 'large')).length, large.length);
-  for (const socket of [...idle, ...slow]) socket.destroy();
+  t.equal((await sendRequest(port, 'large')).length, largeResponse.length);
+  for (const socket of [...idleClients, ...slow]) socket.destroy();
   while (server.sockets.size > 0) await world.timers.sleep(5);
   t.pass('the backend connections close when the clients disconnect');
 });

@@ -75,7 +75,7 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
     server.apply([{ namespace: 'default', name: 'web', port, localEndpoints }]);
     await server.settled();
     return new Promise((resolve, reject) => {
-      const outgoing = request({ host, port, path: '/healthz', agent: false }, (response) => {
+      const httpRequest = request({ host, port, path: '/healthz', agent: false }, (response) => {
         let text = '';
         response.on('data', (data) => {
           text += String(data);
@@ -88,8 +88,8 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
           ]),
         );
       });
-      outgoing.on('error', reject);
-      outgoing.end();
+      httpRequest.on('error', reject);
+      httpRequest.end();
     });
   };
   const expectedBody = (localEndpoints: number) => ({

@@ -58,7 +58,7 @@ const routesOf = (
 
 /** One endpoint on each node. "1.1" and "1.2" are short stand-ins for pod IPs. */
 const onBothNodes = [createEndpoint('1.1', 'node-1'), createEndpoint('1.2', 'node-2')];
-const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };
+const localPolicySpec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };
 
 t.test('each address of a Service is served by endpoints of its family', async (t) => {
   const spec = { type: 'LoadBalancer', externalIPs: ['198.51.100.7', 'fd00::9', '172.30.0.2'] };
@@ -98,26 +98,26 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
 });
 
 t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
-  const balancerService = createService(local, [{ ip: '10.97.0.1' }]);
-  const inside = { insideSources: [requireCidr('10.244.1.0/24')] };
+  const balancerService = createService(localPolicySpec, [{ ip: '10.97.0.1' }]);
+  const localPodInput = { insideSources: [requireCidr('10.244.1.0/24')] };
   const allRoutes = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
-  t.strictSame(routesOf([balancerService], onBothNodes, inside), [
+  t.strictSame(routesOf([balancerService], onBothNodes, localPodInput), [
     '10.96.0.9:80 1.1 1.2',
     '0.0.0.0:30080 1.1',
     '10.97.0.1:80 1.1',
   ]);
   t.strictSame(
-    routesOf([balancerService], onBothNodes, { ...inside, client: '10.244.1.7' }),
+    routesOf([balancerService], onBothNodes, { ...localPodInput, client: '10.244.1.7' }),
     allRoutes,
     'local pods use all endpoints',
   );
   t.strictSame(
-    routesOf([balancerService], onBothNodes, { ...inside, client: '127.0.0.1' }),
+    routesOf([balancerService], onBothNodes, { ...localPodInput, client: '127.0.0.1' }),
     allRoutes,
     'processes on the node use all endpoints',
   );
   t.strictSame(
-    routesOf([balancerService], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
+    routesOf([balancerService], onBothNodes, { ...localPodInput, client: '10.97.0.1' })[2],
     allRoutes[2],
     'a client with the load balancer IP as its source uses all endpoints',
   );
@@ -130,9 +130,9 @@ t.test('externalTrafficPolicy Local: external clients use only the endpoints on 
 });
 
 t.test('internalTrafficPolicy Local affects only the ClusterIP', async (t) => {
-  const internal = createService({ type: 'NodePort', internalTrafficPolicy: 'Local' });
-  t.strictSame(routesOf([internal], onBothNodes), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
-  t.strictSame(routesOf([internal], onBothNodes, { nodeName: 'node-3' }), [
+  const internalLocalService = createService({ type: 'NodePort', internalTrafficPolicy: 'Local' });
+  t.strictSame(routesOf([internalLocalService], onBothNodes), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
+  t.strictSame(routesOf([internalLocalService], onBothNodes, { nodeName: 'node-3' }), [
     '10.96.0.9:80',
     '0.0.0.0:30080 1.1 1.2',
   ]);
@@ -148,8 +148,8 @@ t.test('at an address that nodes share, the node of the client determines the en
       { nodeName: 'node-3', sources: [requireCidr('127.64.3.0/24')] },
     ],
   };
-  const internal = createService({ internalTrafficPolicy: 'Local' });
-  const routesFor = (client: string) => routesOf([internal], onBothNodes, { ...shared, client });
+  const internalLocalService = createService({ internalTrafficPolicy: 'Local' });
+  const routesFor = (client: string) => routesOf([internalLocalService], onBothNodes, { ...shared, client });
   t.strictSame(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
   t.strictSame(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
   t.strictSame(routesFor('127.64.3.7'), ['10.96.0.9:80']);
@@ -163,7 +163,7 @@ t.test('at an address that nodes share, the node of the client determines the en
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
   const terminating = createEndpoint('1.1', 'node-1', { ready: false, terminating: true });
   const unready = createEndpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.strictSame(routesOf([createService(local)], [terminating, unready, createEndpoint('1.2', 'node-2')]), [
+  t.strictSame(routesOf([createService(localPolicySpec)], [terminating, unready, createEndpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
@@ -181,18 +181,18 @@ t.test('terminating endpoints are used if none is ready, for each traffic policy
 });
 
 t.test('loadBalancerSourceRanges apply only to the address of the load balancer', async (t) => {
-  const limited = createService(
+  const restrictedService = createService(
     { type: 'LoadBalancer', loadBalancerSourceRanges: ['192.0.2.0/28', ' 10.0.0.0/8'] },
     [{ ip: '10.97.0.1' }],
   );
-  const routesFor = (client: string) => routesOf([limited], onBothNodes, { client }).slice(1);
+  const routesFor = (client: string) => routesOf([restrictedService], onBothNodes, { client }).slice(1);
   t.strictSame(routesFor('192.0.2.1'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
   t.strictSame(routesFor('10.3.3.3'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
   t.strictSame(routesFor('192.0.2.99'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80']);
 });
 
 t.test('a health check counts the ready endpoints of the node', async (t) => {
-  const checkedService = createService({ ...local, healthCheckNodePort: 31_000 });
+  const checkedService = createService({ ...localPolicySpec, healthCheckNodePort: 31_000 });
   const healthChecksOn = (nodeName: string, services = [checkedService]) =>
     healthChecks({
       services,
@@ -202,7 +202,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
   const expectedFields = { namespace: 'default', name: 'web', port: 31_000 };
   t.strictSame(healthChecksOn('node-1'), [{ ...expectedFields, localEndpoints: 1 }]);
   t.strictSame(healthChecksOn('node-3'), [{ ...expectedFields, localEndpoints: 0 }]);
-  t.strictSame(healthChecksOn('node-1', [createService({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
+  t.strictSame(healthChecksOn('node-1', [createService({ ...localPolicySpec, externalTrafficPolicy: 'Cluster' })]), []);
 });
 
 t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {

@@ -23,7 +23,7 @@ const createPod = (name: string, podIP: string): Pod => ({
   status: { podIP, hostIP: '127.32.0.1' },
 });
 /** Only pod `web` may connect to pod `db`. */
-const onlyWeb: NetworkPolicy = {
+const allowOnlyWeb: NetworkPolicy = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name: 'only-web', namespace: 'default' },
@@ -33,7 +33,7 @@ const onlyWeb: NetworkPolicy = {
   },
 };
 const pods = [createPod('web', '127.64.8.2'), createPod('other', '127.64.8.3'), createPod('db', '127.64.8.4')];
-const index = new PolicyIndex({ policies: [onlyWeb], pods, namespaces: [] });
+const policyIndex = new PolicyIndex({ policies: [allowOnlyWeb], pods, namespaces: [] });
 
 const isPermitted = (...args: Parameters<typeof verdictOn>) => verdictOn(...args)?.allowed ?? true;
 
@@ -56,7 +56,7 @@ t.test('policies apply to clients of a Service', async (t) => {
       backend,
       protocol: 'TCP',
     } as const;
-    t.equal(isPermitted(index, connection), expected, title);
+    t.equal(isPermitted(policyIndex, connection), expected, title);
   }
 });
 
@@ -67,10 +67,10 @@ t.test('on separate machines, a node is exempt from policies only for its local 
     backend: { host: '127.64.8.4', port: 80 },
     protocol: 'TCP',
   } as const;
-  t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.1', 'fd00::1'] }), true);
-  t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.2', 'fd00::2'] }), false);
+  t.equal(isPermitted(policyIndex, connection, { nodeIps: ['127.32.0.1', 'fd00::1'] }), true);
+  t.equal(isPermitted(policyIndex, connection, { nodeIps: ['127.32.0.2', 'fd00::2'] }), false);
   const nodeBlock = { from: [{ ipBlock: { cidr: '127.32.0.2/32' } }] };
-  const policies = [{ ...onlyWeb, spec: { podSelector: {}, ingress: [nodeBlock] } }];
+  const policies = [{ ...allowOnlyWeb, spec: { podSelector: {}, ingress: [nodeBlock] } }];
   const indexAllowingNode = new PolicyIndex({ policies, pods, namespaces: [] });
   t.equal(isPermitted(indexAllowingNode, connection, { nodeIps: ['127.32.0.2'] }), true);
 });
@@ -89,11 +89,11 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
   const backend = { host: '127.64.8.4', port: await listen(db, '127.64.8.4'), name: 'db' };
   const port = await listen(portHolder, clusterIp);
   await new Promise((resolve) => portHolder.close(resolve));
-  const owners = new SocketOwners(world.clock);
+  const socketOwners = new SocketOwners(world.clock);
   const proxy = new TcpProxy({
     world,
     telemetry: silentTelemetry(world, 'kube-proxy', 'test'),
-    permits: (connection) => isPermitted(index, connection(), { owners }),
+    permits: (connection) => isPermitted(policyIndex, connection(), { socketOwners }),
   });
   t.teardown(() => {
     proxy.stop();

@@ -44,7 +44,7 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
     port: portOf(server),
     name: 'b',
   }));
-  const listener = (to: DesiredListener['backends']): DesiredListener => ({
+  const createListener = (to: DesiredListener['backends']): DesiredListener => ({
     key: `127.96.7.1:${port}`,
     host: '127.96.7.1',
     port,
@@ -66,25 +66,25 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
     proxy.stop();
     for (const server of servers) server.close();
   });
-  proxy.apply([listener(backends)]);
+  proxy.apply([createListener(backends)]);
   await proxy.settled();
   t.strictSame(
     new Set([await sendRequest(port), await sendRequest(port)]),
     new Set(['127.64.9.2', '127.64.9.3']),
   );
   const deadBackend = { host: '127.64.9.9', port: 9, name: 'dead' };
-  proxy.apply([listener([deadBackend, ...backends.slice(0, 1)])]);
+  proxy.apply([createListener([deadBackend, ...backends.slice(0, 1)])]);
   t.strictSame([await sendRequest(port), await sendRequest(port)], ['127.64.9.2', '127.64.9.2']);
-  proxy.apply([listener([deadBackend])]);
+  proxy.apply([createListener([deadBackend])]);
   t.equal(await sendRequest(port), 'ECONNRESET');
   isPermitted = false;
   t.equal(await sendRequest(port), 'ECONNRESET');
-  proxy.apply([listener([])]);
+  proxy.apply([createListener([])]);
   t.equal(await sendRequest(port), 'ECONNREFUSED');
   // With `listensAlways`, a connection without backends is accepted and reset, so that it can be counted.
   const balancer = new TcpProxy({ world, telemetry, counter, listensAlways: true });
   t.teardown(() => balancer.stop());
-  balancer.apply([listener([])]);
+  balancer.apply([createListener([])]);
   await balancer.settled();
   t.equal(await sendRequest(port), 'ECONNRESET');
   counter.flush();

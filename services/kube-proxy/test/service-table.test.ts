@@ -43,7 +43,7 @@ function tableOf(services: readonly Service[], slices: readonly EndpointSlice[])
     nodeName: 'node-1',
     nodeIp: '192.0.2.1',
     localPodCidrs: ['10.244.1.0/24'],
-    neighbours: new Map(),
+    colocatedNodes: new Map(),
     listeners: listenersOf(services, slices).filter(isInKernel),
   });
 }
@@ -72,18 +72,18 @@ function textOf({ sets, chains }: NftTable): string[] {
   );
 }
 
-const mark = 'meta mark set meta mark or 0x4000';
+const masqueradeMark = 'meta mark set meta mark or 0x4000';
 
 t.test('an endpoint is chosen at random; masquerading applies only if replies would be lost', async (t) => {
   const pods = { '10.244.1.2': 'node-1', '10.244.2.2': 'node-2', '198.51.100.1': '' };
   t.strictSame(textOf(tableOf([createService({})], [slice(pods)])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
-    `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: ip saddr 10.244.1.2 ${mark}`,
-    `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: fib saddr type local ${mark}`,
+    `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: ip saddr 10.244.1.2 ${masqueradeMark}`,
+    `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: fib saddr type local ${masqueradeMark}`,
     'endpoint-#2-default/web/tcp/http__10.244.1.2/8080: meta l4proto tcp dnat to 10.244.1.2:8080',
-    `endpoint-#3-default/web/tcp/http__10.244.2.2/8080: ip saddr != @own-pods ${mark}`,
+    `endpoint-#3-default/web/tcp/http__10.244.2.2/8080: ip saddr != @own-pods ${masqueradeMark}`,
     'endpoint-#3-default/web/tcp/http__10.244.2.2/8080: meta l4proto tcp dnat to 10.244.2.2:8080',
-    `endpoint-#4-default/web/tcp/http__198.51.100.1/8080: ${mark}`,
+    `endpoint-#4-default/web/tcp/http__198.51.100.1/8080: ${masqueradeMark}`,
     'endpoint-#4-default/web/tcp/http__198.51.100.1/8080: meta l4proto tcp dnat to 198.51.100.1:8080',
     'service-#1-default/web/tcp/http: numgen random mod 3 vmap { ' +
       '0 : goto endpoint-#2-default/web/tcp/http__10.244.1.2/8080, ' +
@@ -100,7 +100,7 @@ t.test('sessionAffinity: a client keeps its endpoint until the timeout', async (
   t.strictSame(textOf(tableOf([sticky], [slice({ '10.244.2.2': 'node-2' })])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
     'affinity-#2: flags dynamic,timeout; timeout 60s;',
-    `endpoint-#3-default/web/tcp/http__10.244.2.2/8080: ip saddr != @own-pods ${mark}`,
+    `endpoint-#3-default/web/tcp/http__10.244.2.2/8080: ip saddr != @own-pods ${masqueradeMark}`,
     'endpoint-#3-default/web/tcp/http__10.244.2.2/8080: update @affinity-#2 { ip saddr }',
     'endpoint-#3-default/web/tcp/http__10.244.2.2/8080: meta l4proto tcp dnat to 10.244.2.2:8080',
     'service-#1-default/web/tcp/http: ip saddr @affinity-#2 goto endpoint-#3-default/web/tcp/http__10.244.2.2/8080',
@@ -117,13 +117,13 @@ t.test(
       'no-endpoint-services: 10.96.0.7 . tcp . 80 : goto reject-chain',
       'no-endpoint-nodeports: tcp . 30080 : goto reject-chain',
     ]);
-    const local = createService({
+    const localPolicyService = createService({
       ports,
       type: 'NodePort',
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
-    const table = textOf(tableOf([local], [slice({ '10.244.2.2': 'node-2' })]));
+    const table = textOf(tableOf([localPolicyService], [slice({ '10.244.2.2': 'node-2' })]));
     const [nodePortRule = ''] = table.filter((line) => line.startsWith('service-nodeports'));
     t.strictSame(
       table.filter((line) => line.startsWith('no-endpoint')),
@@ -192,7 +192,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       nodePortHosts: [nodePortHost],
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
-    const input = { nodeName: 'node-1', nodeIp, localPodCidrs: [localPods], neighbours: new Map(), listeners };
+    const input = { nodeName: 'node-1', nodeIp, localPodCidrs: [localPods], colocatedNodes: new Map(), listeners };
     return diffTables('TABLE', undefined, serviceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');

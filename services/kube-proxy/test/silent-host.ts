@@ -70,13 +70,13 @@ plugIn(remoteHost.pid, 2);
 // Neighbour discovery may take longer than the proxy's connect timeout on a new link.
 await once(connect(7000, 'fd09::2').end().resume(), 'close');
 
-let isCut = false;
+let isDisconnected = false;
 const world = createRealWorld({ host: 'near' });
 const telemetry = silentTelemetry(world, 'kube-proxy', 'near');
 const mirror = new SilenceMirror(world.timers, telemetry.log);
 const link: Link = {
-  delayMs: () => (isCut ? Number.POSITIVE_INFINITY : 0),
-  isClear(way) {
+  delayMs: () => (isDisconnected ? Number.POSITIVE_INFINITY : 0),
+  isUnaffected(way) {
     return this.delayMs(way) === 0;
   },
   scheduleChunk: () => () => 0,
@@ -91,7 +91,7 @@ const proxy = new TcpProxy({
   mirror,
   openLink: (describe) => (describe().service.port === 7003 ? link : undefined),
 });
-const listener = (host: string, port: number, backend: string) => ({
+const createListener = (host: string, port: number, backend: string) => ({
   key: `${host}:${port}`,
   host,
   port,
@@ -100,10 +100,10 @@ const listener = (host: string, port: number, backend: string) => ({
   affinityMs: undefined,
 });
 proxy.apply([
-  listener(localIp, 7001, remoteIp),
-  listener('fd09::1', 7002, 'fd09::2'),
-  listener(localIp, 7003, remoteIp),
-  listener(localIp, 7004, localIp),
+  createListener(localIp, 7001, remoteIp),
+  createListener('fd09::1', 7002, 'fd09::2'),
+  createListener(localIp, 7003, remoteIp),
+  createListener(localIp, 7004, localIp),
 ]);
 await proxy.settled();
 const server = createServer().listen(7000, localIp);
@@ -120,10 +120,10 @@ const connectionPaths: Record<string, () => Promise<Socket>> = {
   },
 };
 
-async function observe(socket: Socket, writes: string | undefined): Promise<Result> {
+async function observeOutcome(socket: Socket, writes: string | undefined): Promise<Result> {
   const startMs = performance.now();
   if (writes !== undefined) socket.write('a');
-  const writing = setInterval(() => writes === 'often' && isCut && socket.write('a'), 200);
+  const writing = setInterval(() => writes === 'often' && isDisconnected && socket.write('a'), 200);
   const finalWrite = setTimeout(() => socket.write('z'), outageMs + 2_000);
   const outcome = await new Promise<string>((resolve) => {
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
@@ -148,18 +148,18 @@ for (const [path, openConnection] of Object.entries(connectionPaths)) {
     const descriptor = Number(propertiesOf(propertiesOf(socket)._handle).fd);
     setSocketOptions([{ descriptor, options: [{ name: 'TCP_USER_TIMEOUT', value: userTimeoutMs }] }]);
     observers.push(async () => {
-      results[name] = await observe(socket, writes);
+      results[name] = await observeOutcome(socket, writes);
     });
   }
 }
 await sleep(1_500);
-isCut = true;
+isDisconnected = true;
 mirror.sync();
 runIpCommands(remoteHost.pid, 'link set eth0 down');
-const observed = Promise.all(observers.map((start) => start()));
+const allObserved = Promise.all(observers.map((start) => start()));
 await sleep(outageMs);
 plugIn(remoteHost.pid, 2);
-isCut = false;
+isDisconnected = false;
 mirror.sync();
-await Promise.race([observed, sleep(50_000)]);
+await Promise.race([allObserved, sleep(50_000)]);
 process.stdout.write(JSON.stringify(report), () => process.exit());

@@ -74,7 +74,7 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         nodeName: 'node-1',
         nodeIp: '10.244.1.1',
         localPodCidrs: ['10.244.1.0/24'],
-        neighbours: new Map(),
+        colocatedNodes: new Map(),
         pinsHandshakes,
       });
     const initialRules = diffTables('ip proxy', undefined, tableTo(deadBackend)).apply;

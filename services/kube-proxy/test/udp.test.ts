@@ -106,8 +106,8 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
   t.strictSame(await Promise.all([sendFromFirst('1'), sendFromSecond('2')]), ['a:1', 'b:2']);
   t.strictSame(await Promise.all([sendFromFirst('3'), sendFromSecond('4')]), ['a:3', 'b:4']);
   t.equal(proxy.flowCount(), 2);
-  const large = 'x'.repeat(60_000);
-  t.equal(await sendFromFirst(large), `a:${large}`, 'a datagram may be as long as UDP allows');
+  const largeDatagram = 'x'.repeat(60_000);
+  t.equal(await sendFromFirst(largeDatagram), `a:${largeDatagram}`, 'a datagram may be as long as UDP allows');
 });
 
 t.test('a datagram that an endpoint refuses is sent to another one', async (t) => {

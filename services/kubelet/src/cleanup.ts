@@ -12,15 +12,15 @@ import type { PodSandbox } from './runtime/cri.js';
 import { stopLogWriter } from './runtime/log-writer.js';
 import { unmountBelow } from './runtime/mounts.adapter.js';
 import { killPodProcesses, tearDownNamespaceNode } from './runtime/namespace/end-node.js';
-import { namesIn, readRecord, writeRecord } from './runtime/process/files.js';
+import { listFolder, readRecord, writeRecord } from './runtime/process/files.js';
 import { podInterfaceOf, removePodAddress } from './runtime/process/network.js';
 import { recordedProcess } from './runtime/recorded.js';
 import { endRemoteNode, stopRemotePod } from './runtime/remote/node.js';
 import { readSandbox } from './runtime/sandbox-record.js';
 
-const killedPollMs = 5;
+const exitPollMs = 5;
 /** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
-const killedWaitMs = 5_000;
+const exitTimeoutMs = 5_000;
 
 interface StopOptions {
   readonly dataDirectory: string;
@@ -29,7 +29,7 @@ interface StopOptions {
    * Leaves injected network faults in place. Set if the rest of the cluster keeps running, so that a
    * partitioned node stays unreachable.
    */
-  readonly keepsCuts?: boolean;
+  readonly keepsPartitions?: boolean;
 }
 
 /**
@@ -38,10 +38,10 @@ interface StopOptions {
  * Idempotent.
  */
 export async function stopAllPods(world: World, options: StopOptions): Promise<string | undefined> {
-  const { dataDirectory, keepsCuts = false } = options;
+  const { dataDirectory, keepsPartitions = false } = options;
   const faultFile = await readFaultFile(world, dataDirectory);
   const hasPartitions = faultFile?.hasCuts === true;
-  const keepsNetwork = keepsCuts && faultFile?.faults.some(({ fault }) => !('pods' in fault)) === true;
+  const keepsNetwork = keepsPartitions && faultFile?.faults.some(({ fault }) => !('pods' in fault)) === true;
   const problems: string[] = [];
   // The pods must die even if the network cannot be changed, as when a rootless cluster's namespaces are
   // gone.
@@ -50,11 +50,11 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
   };
   await stopResets(world, dataDirectory);
   if (keepsNetwork) await runSilenceScript(world, dataDirectory, 'route').catch(recordProblem);
-  if (hasPartitions && (keepsNetwork || !keepsCuts))
+  if (hasPartitions && (keepsNetwork || !keepsPartitions))
     await runSilenceScript(world, dataDirectory, 'unplug').catch(recordProblem);
   const warning = await killAllPods(world, options, keepsNetwork);
   await new Freezer(world, dataDirectory).thaw(() => true);
-  if (faultFile !== undefined && !keepsCuts) {
+  if (faultFile !== undefined && !keepsPartitions) {
     if (hasPartitions) await removeCuts(world, dataDirectory).catch(recordProblem);
     if (problems.length === 0) await world.disk.remove(faultFileOf(dataDirectory));
   }
@@ -68,7 +68,7 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
 export async function finishPowerOff(world: World, options: StopOptions): Promise<string | undefined> {
   const faultFile = await readFaultFile(world, options.dataDirectory);
   if (!faultFile?.faults.some(({ fault }) => fault.action === 'powerOff')) return undefined;
-  return stopAllPods(world, { ...options, keepsCuts: true });
+  return stopAllPods(world, { ...options, keepsPartitions: true });
 }
 
 async function killAllPods(
@@ -83,15 +83,15 @@ async function killAllPods(
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
   if (!(await disk.exists(podsDirectory))) return leftoverWarning;
   const device = podInterfaceOf(options.network ?? 'loopback');
-  const killed: ProcessReference[] = [];
+  const killedShims: ProcessReference[] = [];
   for (const uid of await disk.list(podsDirectory)) {
     const sandbox = await readSandbox<PodSandbox>(world, `${podsDirectory}/${uid}`);
     if (sandbox === undefined) continue;
-    killed.push(...(await killShims(world, `${podsDirectory}/${uid}`)));
+    killedShims.push(...(await killShims(world, `${podsDirectory}/${uid}`)));
     if (!sandbox.hostNetwork) await removePodAddress(world, device, sandbox.ip);
   }
-  await waitForExit(world, killed);
-  for (const uid of await namesIn(world, podsDirectory)) await removeMemoryVolumes(world, uid);
+  await waitForExit(world, killedShims);
+  for (const uid of await listFolder(world, podsDirectory)) await removeMemoryVolumes(world, uid);
   await releaseGuards(world, options.dataDirectory);
   // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.
   if (await disk.exists('/proc/self/mountinfo'))
@@ -110,15 +110,15 @@ export async function killPod(
 ): Promise<boolean> {
   const directory = `${dataDirectory}/pods/${uid}`;
   await stopRemotePod(world, { dataDirectory, uid });
-  const killed = await killShims(world, directory);
+  const killedShims = await killShims(world, directory);
   await killPodProcesses(world, directory);
-  return waitForExit(world, killed);
+  return waitForExit(world, killedShims);
 }
 
 async function killShims(world: World, podDirectory: string): Promise<ProcessReference[]> {
   const containersDirectory = `${podDirectory}/containers`;
-  const killed: ProcessReference[] = [];
-  for (const name of await namesIn(world, containersDirectory)) {
+  const killedShims: ProcessReference[] = [];
+  for (const name of await listFolder(world, containersDirectory)) {
     const containerRecord = await readRecord<{ process?: ProcessReference }>(
       world,
       `${containersDirectory}/${name}/container.json`,
@@ -126,9 +126,9 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
     // If the kubelet exited before it recorded the shim, use the record that the shim itself wrote.
     const shim = containerRecord?.process ?? (await recordedProcess(world, `${containersDirectory}/${name}/shim`));
     if (shim === undefined) continue;
-    if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killed.push(shim);
+    if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killedShims.push(shim);
   }
-  return killed;
+  return killedShims;
 }
 
 /**
@@ -137,9 +137,9 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
  */
 async function markInterrupted(world: World, podsDirectory: string): Promise<void> {
   const { disk } = world;
-  for (const uid of await namesIn(world, podsDirectory)) {
+  for (const uid of await listFolder(world, podsDirectory)) {
     const containersDirectory = `${podsDirectory}/${uid}/containers`;
-    for (const name of await namesIn(world, containersDirectory)) {
+    for (const name of await listFolder(world, containersDirectory)) {
       const directory = `${containersDirectory}/${name}`;
       if (await disk.exists(`${directory}/exit`)) continue;
       try {
@@ -154,13 +154,13 @@ async function markInterrupted(world: World, podsDirectory: string): Promise<voi
 
 async function waitForExit(
   { processes, clock, timers }: World,
-  killed: readonly ProcessReference[],
+  killedShims: readonly ProcessReference[],
 ): Promise<boolean> {
-  const deadlineMs = clock.monotonicMs() + killedWaitMs;
-  for (const process of killed)
+  const deadlineMs = clock.monotonicMs() + exitTimeoutMs;
+  for (const process of killedShims)
     while (await processes.isAlive(process)) {
       if (clock.monotonicMs() >= deadlineMs) return false;
-      await timers.sleep(killedPollMs);
+      await timers.sleep(exitPollMs);
     }
   return true;
 }

@@ -13,7 +13,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
  *   RELATIVE_PATH }. The caller sends the content as payloads and then { end: true }, or { absent: true }.
  *   The kubelet's last message is { names }.
  */
-export function imageService(images: ImageManager): WireService {
+export function createImageService(images: ImageManager): WireService {
   return {
     authorize: requireOperator,
     unary: {

@@ -1,6 +1,6 @@
 export { stopAllPods } from './cleanup.js';
 export { Freezer } from './faults/freezer.js';
-export { imageService } from './image-service.js';
+export { createImageService } from './image-service.js';
 export { readMachine } from './machine/machine.adapter.js';
 export { nodeLabels } from './node/labels.js';
 export { parseTaint } from './node/taints.js';
@@ -15,7 +15,7 @@ export {
   neededPrograms,
   unmetRequirements,
 } from './runtime/namespace/host/preflight.js';
-export { nodeNames } from './runtime/namespace/records.js';
+export { nodeResourceNames } from './runtime/namespace/records.js';
 export { ProcessRuntime, type ProcessRuntimeOptions } from './runtime/process/runtime.js';
 export { type NodeCapabilities, selfTestContainers } from './self-test.js';
 export { type KubeletConfig, startKubelet } from './start.js';

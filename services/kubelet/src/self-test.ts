@@ -3,7 +3,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { OciRuntimeName } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import { readMachine } from './machine/machine.adapter.js';
-import { linuxContainer, linuxSandbox } from './pod/containers/linux-config.js';
+import { toLinuxContainerConfig, toLinuxSandboxConfig } from './pod/containers/linux-config.js';
 import { type ContainerRuntime, RuntimeError } from './runtime/cri.js';
 import { openRuntime, type RuntimeCondition } from './runtime/open.js';
 
@@ -57,9 +57,9 @@ export async function selfTestContainers(world: World, options: SelfTestOptions)
     podCidr: '10.64.1.0/24',
     serviceCidr: '10.96.0.0/16',
   });
-  const id = await startContainer(runtime);
-  await requireExec(runtime, id);
-  const terminalProblem = options.terminal ? await tryTerminal(runtime, id) : undefined;
+  const containerId = await startContainer(runtime);
+  await requireExec(runtime, containerId);
+  const terminalProblem = options.terminal ? await tryTerminal(runtime, containerId) : undefined;
   await runtime.RemovePodSandbox(testName);
   return {
     conditions,
@@ -75,9 +75,9 @@ async function startContainer(runtime: ContainerRuntime): Promise<string> {
     uid: testName,
     hostNetwork: false,
     annotations: {},
-    linux: linuxSandbox(pod),
+    linux: toLinuxSandboxConfig(pod),
   });
-  const id = await runtime.CreateContainer(sandbox.id, {
+  const containerId = await runtime.CreateContainer(sandbox.id, {
     name: testName,
     attempt: 0,
     image,
@@ -87,17 +87,17 @@ async function startContainer(runtime: ContainerRuntime): Promise<string> {
     envs: {},
     mounts: [],
     annotations: {},
-    linux: linuxContainer(pod, container),
+    linux: toLinuxContainerConfig(pod, container),
     stdin: false,
     stdinOnce: false,
     tty: false,
   });
-  await runtime.StartContainer(id);
-  return id;
+  await runtime.StartContainer(containerId);
+  return containerId;
 }
 
-async function requireExec(runtime: ContainerRuntime, id: string): Promise<void> {
-  const { exitCode, output, timedOut } = await runtime.ExecSync(id, ['echo', testName], execTimeoutMs);
+async function requireExec(runtime: ContainerRuntime, containerId: string): Promise<void> {
+  const { exitCode, output, timedOut } = await runtime.ExecSync(containerId, ['echo', testName], execTimeoutMs);
   if (timedOut)
     throw new RuntimeError(`a command in a container did not finish within ${execTimeoutMs / 1000} s`);
   if (exitCode !== 0 || !output.includes(testName))
@@ -109,9 +109,9 @@ async function requireExec(runtime: ContainerRuntime, id: string): Promise<void>
 /**
  * Returns why a command with a TTY fails, instead of rejecting: containers are useful without terminals.
  */
-async function tryTerminal(runtime: ContainerRuntime, id: string): Promise<string | undefined> {
+async function tryTerminal(runtime: ContainerRuntime, containerId: string): Promise<string | undefined> {
   try {
-    const streams = await runtime.Exec(id, ['test', '-t', '0'], { tty: true });
+    const streams = await runtime.Exec(containerId, ['test', '-t', '0'], { tty: true });
     const exitCode = await streams.exited;
     streams.close();
     return exitCode === 0 ? undefined : `exit code ${exitCode}`;

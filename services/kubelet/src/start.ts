@@ -12,7 +12,7 @@ import { ImageStore, manageImages } from '@kubelab/registry';
 import type { Logger } from '@kubelab/telemetry';
 import type { OciRuntimeName, RuntimeName } from '@kubelab/topology';
 import {
-  type MayChange,
+  type MaybeLive,
   noBytes,
   serveWire,
   type WireContext,
@@ -26,7 +26,7 @@ import { finishPowerOff, stopAllPods } from './cleanup.js';
 import { LazyVolumes } from './csi/lazy-volumes.js';
 import type { NodeFaults } from './faults/node-faults.js';
 import { openNodeFaults } from './faults/open.js';
-import { imageService } from './image-service.js';
+import { createImageService } from './image-service.js';
 import { watchOnce } from './log/watch.adapter.js';
 import { type Machine, readMachine } from './machine/machine.adapter.js';
 import { parseThresholds, type Threshold } from './node/eviction.js';
@@ -34,14 +34,14 @@ import { capacityOf, Heartbeat } from './node/heartbeat.js';
 import { Housekeeping } from './node/housekeeping.js';
 import type { ImageGcThresholds } from './node/image-gc.js';
 import { MasqueradeReconciler } from './node/masquerade.js';
-import type { NodeTraits } from './node/node-flags.js';
+import type { NodeOverrides } from './node/node-flags.js';
 import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
 import { NodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
 import { Backoff } from './pod/containers/backoff.js';
 import { type ClusterDns, podDns } from './pod/sources/dns.js';
 import { PodCertificates } from './pod/sources/pod-certificates.js';
 import { PodSyncLoop } from './pod/sync-loop.js';
-import { logFiles } from './pod/volumes/node-logs.adapter.js';
+import { findNewestLogFiles } from './pod/volumes/node-logs.adapter.js';
 import type { ContainerRuntime } from './runtime/cri.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
 import type { PodNetwork } from './runtime/namespace/network/pod-network.js';
@@ -52,14 +52,14 @@ import { readResolvConf } from './runtime/resolv-conf.js';
 import type { NodeIpv6Config } from './runtime/second-family.js';
 import { statsIntervalMs } from './stats/collector.js';
 import { KubeletMetrics } from './stats/kubelet-metrics.js';
-import { type NodeStats, nodeStats } from './stats/node-stats.js';
+import { type NodeStats, createNodeStats } from './stats/node-stats.js';
 import { prometheusResponse, resourceMetrics } from './stats/pages.js';
 import { usageReport } from './stats/snapshot.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
-import { logShipmentService } from './streaming/log-shipment.js';
+import { createLogShipmentService } from './streaming/log-shipment.js';
 import { createLogHandler, type LogDependencies } from './streaming/logs.js';
 import { withRuntimeUids } from './streaming/mirror-uids.js';
-import { kubeletPage } from './streaming/pages.js';
+import { httpEndpointHandler } from './streaming/pages.js';
 import { streamingHandlers } from './streaming/service.js';
 import { varLogReader } from './streaming/var-log.js';
 
@@ -70,10 +70,10 @@ import { varLogReader } from './streaming/var-log.js';
 export const evictionHardDefault = 'memory.available<100Mi,nodefs.available<512Mi';
 
 export interface KubeletConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly nodeName: string;
   /** Configured properties of the Node object, such as its capacity. */
-  readonly traits?: NodeTraits;
+  readonly traits?: NodeOverrides;
   readonly nodeIp: string;
   readonly podCidr: string;
   /** The node's IPv6 addresses, in a cluster with both IP families. Needs the namespace runtime. */
@@ -155,12 +155,12 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
   const metrics = new KubeletMetrics();
-  const logs = logsForHistory(world, config, faults.runtime, (key) => pods.pod(key));
+  const logShipping = createLogShipping(world, config, faults.runtime, (key) => pods.pod(key));
   const csi = new LazyVolumes({ ...config, ...shared, events, wake: (key) => pods.wake(key) });
   const pods: PodSyncLoop = new PodSyncLoop({
     ...shared,
     tracer,
-    runtime: logs.runtime,
+    runtime: logShipping.runtime,
     probeClient: faults.probeClient,
     events,
     backoff,
@@ -177,13 +177,13 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   });
   const waitingOf: LogDependencies['waitingOf'] = (uid, container) => pods.manager.waitingOf(uid, container);
   const { dataDirectory, evictionHard: thresholds = parseThresholds(evictionHardDefault) } = config;
-  const stats: NodeStats = nodeStats(
+  const stats: NodeStats = createNodeStats(
     { world, runtime, machine, allocatable, pods: () => pods.pods() },
     config,
   );
-  const service = kubeletService({ world, runtime: faults.runtime, waitingOf, stats, metrics, pods });
-  const services = [service, config.debug, ...logs.services, ...imageServices(world, config, machine)];
-  services.push(nodeFaultService(faults), pods.inspection());
+  const service = createKubeletService({ world, runtime: faults.runtime, waitingOf, stats, metrics, pods });
+  const services = [service, config.debug, ...logShipping.services, ...createImageServices(world, config, machine)];
+  services.push(nodeFaultService(faults), pods.createInspectionService());
   services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const kubeletPort = server.address.port;
@@ -218,16 +218,16 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       events.stop();
       await nodeIpServer?.close();
       await server.close();
-      await Promise.all([transport.close(), logs.close()]);
+      await Promise.all([transport.close(), logShipping.close()]);
     },
-    ...machineControl(withoutDiskFaults(world), config, faults),
+    ...createMachineControl(withoutDiskFaults(world), config, faults),
   };
 }
 
 /**
  * Returns the hooks that simulate a failure or pause of the whole machine, by killing or freezing all pods.
  */
-function machineControl(
+function createMachineControl(
   world: World,
   config: KubeletConfig,
   { freezer }: NodeFaults,
@@ -235,7 +235,7 @@ function machineControl(
   const { dataDirectory, network, telemetry } = config;
   return {
     killPods: async () => {
-      const problem = await stopAllPods(world, { dataDirectory, network, keepsCuts: true });
+      const problem = await stopAllPods(world, { dataDirectory, network, keepsPartitions: true });
       if (problem !== undefined) telemetry.log.warn({ dataDirectory }, problem);
     },
     pauseMachine: (isPaused) => (isPaused ? freezer.pauseNode() : freezer.resumeNode()),
@@ -250,7 +250,7 @@ async function openNodeRuntime(
   const problem = await finishPowerOff(world, config);
   if (problem !== undefined) config.telemetry.log.warn({}, problem);
   const { runtime = 'process', serviceCidr = '', clusterDns = noClusterDns } = config;
-  const opened = await openRuntime({
+  const openedRuntime = await openRuntime({
     ...config,
     world,
     log: config.telemetry.log,
@@ -260,7 +260,7 @@ async function openNodeRuntime(
     dns: { serviceIps: clusterDns.servers, endpoints: clusterDns.endpoints },
     separateNode: config.network === 'interface' ? config.nodeName : undefined,
   });
-  return { ...opened, faults: await openNodeFaults(world, config, opened.runtime) };
+  return { ...openedRuntime, faults: await openNodeFaults(world, config, openedRuntime.runtime) };
 }
 
 async function resolvePodDns(world: World, config: KubeletConfig, pod: Pod) {
@@ -306,25 +306,25 @@ function createNetworkReconcilers(
  * Keeps and serves containers' logs for history-0. Without history-0, as in `startCluster()`, logs are
  * deleted with their containers.
  */
-function logsForHistory(
+function createLogShipping(
   world: World,
   { telemetry, nodeName, dataDirectory }: KubeletConfig,
   runtime: ContainerRuntime,
   podOf: (key: string) => Pod | undefined,
 ): { readonly runtime: ContainerRuntime; readonly services: WireService[]; close(): Promise<void> } {
   const { log, journal } = telemetry;
-  if (!journal.isKept) return { runtime, services: [], close: async () => {} };
+  if (!journal.isEnabled) return { runtime, services: [], close: async () => {} };
   const catalogue = new LogCatalogue({ world, log, runtime, nodeName, dataDirectory, podOf });
-  const services = [logShipmentService({ world, log, catalogue, watchOnce })];
+  const services = [createLogShipmentService({ world, log, catalogue, watchOnce })];
   return { runtime: catalogue.runtime, services, close: () => catalogue.close() };
 }
 
 /** Returns the service behind `kubelab image`, if the node uses a shared image store. */
-function imageServices(world: World, config: KubeletConfig, { architecture }: Machine): WireService[] {
+function createImageServices(world: World, config: KubeletConfig, { architecture }: Machine): WireService[] {
   const { runtime, imageStore, registries } = config;
   if (runtime !== 'namespace' || imageStore === undefined || registries === undefined) return [];
   const store = new ImageStore(world, imageStore);
-  return [imageService(manageImages({ ...registries, world, store, architecture }))];
+  return [createImageService(manageImages({ ...registries, world, store, architecture }))];
 }
 
 function createNodeShutdown(dependencies: {
@@ -350,7 +350,7 @@ function createNodeShutdown(dependencies: {
 }
 
 /** The wire service that apiservers call. */
-function kubeletService(
+function createKubeletService(
   dependencies: LogDependencies & {
     readonly pods: Pick<PodSyncLoop, 'pods' | 'runtimeUid'>;
     readonly stats: NodeStats;
@@ -364,7 +364,7 @@ function kubeletService(
     ...streamingHandlers(dependencies),
   };
   const readLog = varLogReader(dependencies.world, async () =>
-    logFiles(await dependencies.runtime.ListPodSandbox(), await dependencies.runtime.ListContainers()),
+    findNewestLogFiles(await dependencies.runtime.ListPodSandbox(), await dependencies.runtime.ListContainers()),
   );
   const pages = {
     '/metrics/resource': async () => prometheusResponse(resourceMetrics(await snapshot())),
@@ -372,7 +372,7 @@ function kubeletService(
   };
   return {
     unary: {
-      'kubelet.page': kubeletPage(
+      'kubelet.page': httpEndpointHandler(
         () => dependencies.pods.pods(),
         snapshot,
         dependencies.metrics,
@@ -387,8 +387,8 @@ function kubeletService(
     stream: withRuntimeUids(streams, (uid) => dependencies.pods.runtimeUid(uid)),
     pages,
     authorize: ({ organizations, commonName }, method) => {
-      const mayRead = Object.hasOwn(pages, method) && organizations.includes(monitoringGroup);
-      if (!mayRead && !organizations.includes('kubelab:apiservers'))
+      const isMonitoringRead = Object.hasOwn(pages, method) && organizations.includes(monitoringGroup);
+      if (!isMonitoringRead && !organizations.includes('kubelab:apiservers'))
         throw new WireError('permissionDenied', `${commonName} is not an apiserver`);
     },
   };

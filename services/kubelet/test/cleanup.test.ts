@@ -67,15 +67,15 @@ t.test('pods stopped with their node always restart immediately; failing pods st
   let kubelet = await startKubelet(directory, api);
   t.teardown(() => kubelet.destroy());
   api.putPod(shellPod('healthy', 'exec sleep 600'));
-  const main = () => api.pod('healthy')?.status?.containerStatuses?.[0];
+  const mainStatus = () => api.pod('healthy')?.status?.containerStatuses?.[0];
   for (const restartCount of [0, 1, 2, 3]) {
-    await eventually('it runs', () => main()?.restartCount === restartCount && main()?.state?.running);
+    await eventually('it runs', () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running);
     await kubelet.stop();
     await stopAllPods(world, { dataDirectory: `${directory}/node` });
     kubelet = await startKubelet(directory, api);
   }
-  await eventually('it runs', () => main()?.restartCount === 4 && main()?.state?.running);
-  t.match(main()?.lastState?.terminated, { exitCode: 137 });
+  await eventually('it runs', () => mainStatus()?.restartCount === 4 && mainStatus()?.state?.running);
+  t.match(mainStatus()?.lastState?.terminated, { exitCode: 137 });
   t.notOk(api.reasons().includes('BackOff'));
   api.putPod(shellPod('fails', 'exit 1'));
   await eventually('the failing pod backs off', () => api.reasons().includes('BackOff'));
@@ -87,14 +87,14 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   let kubelet = await startKubelet(oldDirectory, api);
   t.teardown(() => kubelet.destroy());
   const name = `moved-${world.random.int(1_000_000_000)}`;
-  const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
-  const initContainers = [{ name: 'fill', image: 'busybox', command: ['touch', 'filled'], ...mounted }];
+  const mountSettings = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+  const initContainers = [{ name: 'fill', image: 'busybox', command: ['touch', 'filled'], ...mountSettings }];
   const volumes = [{ name: 'data', emptyDir: { medium: 'Memory' } }];
-  api.putPod(shellPod(name, 'exec sleep 600', { initContainers, volumes }, mounted));
+  api.putPod(shellPod(name, 'exec sleep 600', { initContainers, volumes }, mountSettings));
   const status = () => api.pod(name)?.status;
   const listVolumeAfterRestarts = async (restartCount: number) => {
-    const main = () => status()?.containerStatuses?.[0];
-    await eventually('it runs', () => main()?.restartCount === restartCount && main()?.state?.running);
+    const mainStatus = () => status()?.containerStatuses?.[0];
+    await eventually('it runs', () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running);
     return (await kubelet.runtime.ExecSync(`uid-${name}_main_${restartCount}`, ['ls'], 5_000)).output;
   };
   t.equal(await listVolumeAfterRestarts(0), 'filled\n');

@@ -117,12 +117,12 @@ export async function writeImageCatalogue(targetWorld: World, directory: string)
 /** Returns the pod `default/NAME` with one container that runs a shell script. */
 export function shellPod(name: string, script: string, specOverrides: object = {}, containerOverrides: object = {}): Pod {
   const metadata = { name, namespace: 'default', uid: `uid-${name}` };
-  const mainStatus = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...containerOverrides };
+  const mainContainer = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...containerOverrides };
   return {
     apiVersion: 'v1',
     kind: podKind.kind,
     metadata,
-    spec: { nodeName: 'node-1', containers: [mainStatus], terminationGracePeriodSeconds: 3, ...specOverrides },
+    spec: { nodeName: 'node-1', containers: [mainContainer], terminationGracePeriodSeconds: 3, ...specOverrides },
   };
 }
 
@@ -136,4 +136,4 @@ export async function eventually<T>(description: string, check: () => T | undefi
   throw new Error(`never: ${description}`);
 }
 
-export const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
+export const mainContainerStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];

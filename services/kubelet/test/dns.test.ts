@@ -10,10 +10,10 @@ const clusterSearches = 'shop.svc.cluster.local svc.cluster.local cluster.local'
 function resolvConf(
   spec: Partial<PodSpec>,
   clusterDns: ClusterDns = defaultClusterDns,
-  machine = hostResolvConf,
+  hostConf = hostResolvConf,
 ): string {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', namespace: 'shop' } };
-  return formatResolvConf(podDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, machine).dnsConfig);
+  return formatResolvConf(podDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, hostConf).dnsConfig);
 }
 
 const clusterConf = `nameserver 10.96.0.10\nsearch ${clusterSearches} lan\noptions ndots:5\n`;
@@ -67,9 +67,9 @@ t.test('host search domains lose their trailing dots, and the root domain is dro
 
 t.test('loopback nameservers are omitted for a pod with its own network namespace', async (t) => {
   const dockerConf = 'nameserver 127.0.0.11\n';
-  const isolated = { ...defaultClusterDns, isolatedPods: true };
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, dockerConf), 'nameserver 10.96.0.10\n');
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, `nameserver ::1\n${hostResolvConf}`), machineConf);
-  t.equal(resolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolated, dockerConf), dockerConf);
+  const isolatedClusterDns = { ...defaultClusterDns, isolatedPods: true };
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolatedClusterDns, dockerConf), 'nameserver 10.96.0.10\n');
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolatedClusterDns, `nameserver ::1\n${hostResolvConf}`), machineConf);
+  t.equal(resolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolatedClusterDns, dockerConf), dockerConf);
   t.equal(resolvConf({ dnsPolicy: 'Default' }, defaultClusterDns, dockerConf), dockerConf);
 });

@@ -11,7 +11,7 @@ import {
   rankForMemory,
 } from '../src/node/eviction.js';
 
-const mebi = 2 ** 20;
+const mebibyte = 2 ** 20;
 
 function createCandidate(
   name: string,
@@ -30,14 +30,14 @@ function createCandidate(
     status: { phase: 'Running' },
   };
   const container = { id: name, name: 'main', image: '', startedAtMs: 0, processes: 1 };
-  const use = { ...container, cpuNanoSeconds: 0, cpuNanoCores: 0, memoryBytes: usedMebi * mebi };
+  const use = { ...container, cpuNanoSeconds: 0, cpuNanoCores: 0, memoryBytes: usedMebi * mebibyte };
   return { pod, use: { namespace: 'default', name, uid: name, startedAtMs: 0, containers: [use] } };
 }
 
 t.test('thresholds are parsed, and invalid ones refused', async (t) => {
   t.strictSame(parseThresholds('memory.available<100Mi,nodefs.available<1Gi'), [
-    { signal: 'memory.available', bytes: 100 * mebi, text: '100Mi' },
-    { signal: 'nodefs.available', bytes: 1024 * mebi, text: '1Gi' },
+    { signal: 'memory.available', bytes: 100 * mebibyte, text: '100Mi' },
+    { signal: 'nodefs.available', bytes: 1024 * mebibyte, text: '1Gi' },
   ]);
   t.strictSame(parseThresholds(''), []);
   for (const text of ['memory<1', 'memory.available', 'memory.available<10%', 'memory.available<x'])
@@ -64,7 +64,7 @@ t.test("the eviction message matches Kubernetes' message", async (t) => {
   t.ok(threshold);
   if (threshold === undefined) return;
   t.equal(
-    evictionMessage(threshold, 50 * mebi, createCandidate('web', 20, { request: '10Mi' })),
+    evictionMessage(threshold, 50 * mebibyte, createCandidate('web', 20, { request: '10Mi' })),
     'The node was low on resource: memory. Threshold quantity: 100Mi, available: 51200Ki. ' +
       'Container main was using 20480Ki, request is 10Mi, has larger consumption of memory. ',
   );
@@ -81,7 +81,7 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
     log,
     thresholds: parseThresholds('nodefs.available<1Mi,memory.available<100Mi'),
     readAvailableBytes: async (signal) =>
-      signal === 'memory.available' ? (evictedNames.length < 2 ? 0 : 200 * mebi) : undefined,
+      signal === 'memory.available' ? (evictedNames.length < 2 ? 0 : 200 * mebibyte) : undefined,
     getCandidates: async () => runningCandidates.filter(({ pod }) => !evictedNames.includes(pod.metadata.name)),
     evict: (pod) => void evictedNames.push(pod.metadata.name),
   });

@@ -19,18 +19,18 @@ function copyFixtureTo(dataDirectory: string, editRecord = (text: string) => tex
   cpSync(fixtureDirectory, dataDirectory, { recursive: true });
   for (const file of recordPaths) {
     const text = readFileSync(`${fixtureDirectory}/${file}`, 'utf8');
-    const moved = text.replaceAll('/tmp/kubelab-format-1/kubelab-wtoIVW/node-1', dataDirectory);
-    writeFileSync(`${dataDirectory}/${file}`, editRecord(moved));
+    const relocatedText = text.replaceAll('/tmp/kubelab-format-1/kubelab-wtoIVW/node-1', dataDirectory);
+    writeFileSync(`${dataDirectory}/${file}`, editRecord(relocatedText));
   }
 }
 
-const inventoryOf = (dataDirectory: string) =>
+const createInventory = (dataDirectory: string) =>
   new Inventory<PodSandbox>({ world, dataDirectory, podCidr: '127.90.1.0/24' }, async (_id, file) => file);
 
 t.test('a kubelet finds the pods that a kubelet of the first release left running', async (t) => {
   const dataDirectory = t.testdir();
   copyFixtureTo(dataDirectory);
-  const inventory = inventoryOf(dataDirectory);
+  const inventory = createInventory(dataDirectory);
   await inventory.loadFromDisk({ container: async () => undefined });
   t.match(inventory.sandboxes(), [{ name: 'released', namespace: 'default', ip: '127.90.1.2' }]);
   t.match(await inventory.statuses(), [{ name: 'main', image: 'kubelab/echo', state: 'CONTAINER_RUNNING' }]);
@@ -46,7 +46,7 @@ t.test('records of a newer kubelet are left alone', async (t) => {
     message: /sandbox\.json was written by a newer version/,
   };
   await t.rejects(
-    inventoryOf(dataDirectory).loadFromDisk({ container: async () => undefined }),
+    createInventory(dataDirectory).loadFromDisk({ container: async () => undefined }),
     newerFormatError,
   );
   await t.rejects(stopAllPods(world, { dataDirectory }), newerFormatError);
@@ -56,7 +56,7 @@ t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would ru
   const dataDirectory = t.testdir();
   copyFixtureTo(dataDirectory, (text) => text.replace('"userns":"NODE"', '"userns":"POD"'));
   const loadSandboxIds = async () => {
-    const inventory = inventoryOf(dataDirectory);
+    const inventory = createInventory(dataDirectory);
     await inventory.loadFromDisk({ container: async () => undefined });
     return inventory.sandboxes().map(({ id }) => id);
   };
@@ -66,7 +66,7 @@ t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would ru
   copyFixtureTo(dataDirectory, (text) =>
     text.replace('"userns":"NODE"', '"userns":"POD"').replace('127.90.1.2', '127.90.1.9'),
   );
-  const inventory = inventoryOf(dataDirectory);
+  const inventory = createInventory(dataDirectory);
   await inventory.loadFromDisk({ container: async () => undefined });
   t.match(inventory.sandboxes(), [{ ip: '127.90.1.9' }], 'a record written after a downgrade to 0.4.0 wins');
   await stopAllPods(world, { dataDirectory });

@@ -15,7 +15,7 @@ import { lifecycleOf } from '../src/runtime/hollow/life.js';
 import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
 import { PodApi } from './pod-api.js';
 
-const minute = 60_000;
+const minuteMs = 60_000;
 
 interface HollowCluster {
   readonly simulation: Simulation;
@@ -39,11 +39,11 @@ interface HollowCluster {
  */
 function startFleet(
   nodeCount: number,
-  options: { readonly on?: HollowCluster; readonly startDelayMs?: number } = {},
+  options: { readonly previousCluster?: HollowCluster; readonly startDelayMs?: number } = {},
 ): HollowCluster {
-  const simulation = options.on?.simulation ?? createSimulation({ seed: 1 });
-  const world = options.on?.world ?? simulation.world('hollow');
-  const api = options.on?.api ?? new PodApi();
+  const simulation = options.previousCluster?.simulation ?? createSimulation({ seed: 1 });
+  const world = options.previousCluster?.world ?? simulation.world('hollow');
+  const api = options.previousCluster?.api ?? new PodApi();
   const { log } = silentTelemetry(world, 'kubelet', 'hollow');
   const client = new Client(api);
   const wheel = new TimingWheel(world);
@@ -140,7 +140,7 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
 
 t.test('nodes are registered, and their lease renewals are spread evenly over time', async (t) => {
   const cluster = startFleet(200);
-  await cluster.advanceTime(minute);
+  await cluster.advanceTime(minuteMs);
   t.ok(cluster.nodes.registered);
   t.equal(cluster.api.list('nodes').length, 200);
   const [firstLease] = cluster.api.list('leases');
@@ -160,23 +160,23 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
 
 t.test('a hollow node can stop its heartbeats, and resume them', async (t) => {
   const cluster = startFleet(2);
-  await cluster.advanceTime(minute);
-  const leasesOf = (name: string) =>
+  await cluster.advanceTime(minuteMs);
+  const countLeaseWrites = (name: string) =>
     cluster.api.writes.filter(({ request }) => request.path.endsWith(`/leases/${name}`)).length;
   const node = () => cluster.api.get('nodes', 'hollow-1') as Node;
   const annotate = (annotations: Record<string, string>) =>
     cluster.api.put('nodes', { ...node(), metadata: { ...node().metadata, annotations } });
   annotate({ 'hollow.kubelab.dev/heartbeat': 'stop' });
   await cluster.advanceTime(20_000);
-  const [unresponsive, healthyNodeWrites] = [leasesOf('hollow-1'), leasesOf('hollow-0')];
-  await cluster.advanceTime(minute);
-  t.equal(leasesOf('hollow-1'), unresponsive);
-  t.equal(leasesOf('hollow-0'), healthyNodeWrites + 6);
+  const [unresponsive, healthyNodeWrites] = [countLeaseWrites('hollow-1'), countLeaseWrites('hollow-0')];
+  await cluster.advanceTime(minuteMs);
+  t.equal(countLeaseWrites('hollow-1'), unresponsive);
+  t.equal(countLeaseWrites('hollow-0'), healthyNodeWrites + 6);
   const unknown = [{ type: 'Ready', status: 'Unknown' }];
   cluster.api.put('nodes', { ...node(), status: { conditions: unknown } });
   annotate({});
   await cluster.advanceTime(20_000);
-  t.ok(leasesOf('hollow-1') > unresponsive);
+  t.ok(countLeaseWrites('hollow-1') > unresponsive);
   const conditions = node().status?.conditions ?? [];
   t.match(
     conditions.find(({ type }) => type === 'Ready'),
@@ -193,7 +193,7 @@ function liveHeapBytes(): number {
 
 t.test('a hollow kubelet remembers only the deletions of its own nodes', async (t) => {
   const cluster = startFleet(1);
-  await cluster.advanceTime(minute);
+  await cluster.advanceTime(minuteMs);
   // Long names make a leak measurable with few nodes. They are allocated before the first measurement, so
   // that the change log of the fake apiserver does not count as growth.
   const names = Array.from({ length: 200 }, (_, index) => Buffer.alloc(100_000, `${index}-`).toString());
@@ -209,7 +209,7 @@ t.test('a hollow kubelet remembers only the deletions of its own nodes', async (
   cluster.api.remove('nodes', 'hollow-0');
   await cluster.advanceTime(1_000);
   const writeCount = cluster.api.writes.length;
-  await cluster.advanceTime(10 * minute);
+  await cluster.advanceTime(10 * minuteMs);
   t.equal(cluster.api.writes.length, writeCount, 'a deleted node reports no status');
   cluster.stop();
 });
@@ -269,8 +269,8 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
   const failureAnnotations = { 'hollow.kubelab.dev/exit-code': '3' };
   cluster.addPod('bad', { spec: { restartPolicy: 'Never' }, annotations: failureAnnotations });
   cluster.addPod('twice', { annotations: { 'hollow.kubelab.dev/failures': '3' } });
-  const init = [{ name: 'setup', image: 'busybox' }];
-  cluster.addPod('initialized', { spec: { initContainers: init } });
+  const initContainers = [{ name: 'setup', image: 'busybox' }];
+  cluster.addPod('initialized', { spec: { initContainers: initContainers } });
   await cluster.advanceTime(500);
   t.equal(cluster.pod('initialized')?.status?.phase, 'Pending');
   await cluster.advanceTime(3_500);
@@ -290,7 +290,7 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
   t.equal(restarts(), 2);
   await cluster.advanceTime(8_000);
   t.equal(restarts(), 3);
-  await cluster.advanceTime(10 * minute);
+  await cluster.advanceTime(10 * minuteMs);
   t.match(mainStatus(cluster.pod('twice')), { restartCount: 3, ready: true });
   cluster.stop();
 });
@@ -330,7 +330,7 @@ t.test('rules decide how new pods behave', async (t) => {
   t.equal(readyOf(cluster.pod('other')), 'True', 'a pod with the same image but no rule is ready');
   t.equal(cluster.pod('job')?.status?.phase, 'Running');
   cluster.setRules({});
-  await cluster.advanceTime(minute);
+  await cluster.advanceTime(minuteMs);
   for (const name of ['slow', 'crashes', 'missing']) t.equal(readyOf(cluster.pod(name)), 'True', name);
   t.equal(cluster.pod('job')?.status?.phase, 'Succeeded');
   cluster.stop();
@@ -339,7 +339,7 @@ t.test('rules decide how new pods behave', async (t) => {
 t.test('rules and annotations change pods that already run', async (t) => {
   const cluster = startFleet(1);
   cluster.addPod('web');
-  await cluster.advanceTime(minute);
+  await cluster.advanceTime(minuteMs);
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
   await cluster.advanceTime(2_000);
   t.equal(
@@ -383,7 +383,7 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   const statusBefore = originalCluster.pod('web')?.status;
   originalCluster.stop();
   await originalCluster.advanceTime(10_000);
-  const restartedCluster = startFleet(2, { on: originalCluster });
+  const restartedCluster = startFleet(2, { previousCluster: originalCluster });
   restartedCluster.addPod('new');
   await restartedCluster.advanceTime(5_000);
   t.strictSame(restartedCluster.pod('web')?.status, statusBefore);

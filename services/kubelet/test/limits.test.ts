@@ -6,40 +6,40 @@ import { diskUse } from '../src/machine/disk-use.adapter.js';
 import {
   LocalStorageManager,
   type LocalStorageUsage,
-  localStorageProblem,
+  findExceededLimit,
 } from '../src/node/local-storage.js';
-import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world } from './cluster.js';
+import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
-const mebi = 2 ** 20;
-const noUse: LocalStorageUsage = { volumes: new Map(), bytesByContainer: new Map(), total: 0 };
+const mebibyte = 2 ** 20;
+const zeroUsage: LocalStorageUsage = { volumes: new Map(), bytesByContainer: new Map(), total: 0 };
 const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
 
 t.test("each exceeded storage limit has Kubernetes' eviction message", async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
-    ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebi]]) }, undefined],
+    ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebibyte]]) }, undefined],
     [
       'a volume over its limit',
       shellPod('p', '', emptyDir),
-      { volumes: new Map([['cache', mebi + 1]]) },
+      { volumes: new Map([['cache', mebibyte + 1]]) },
       'Usage of EmptyDir volume "cache" exceeds the limit "1Mi". ',
     ],
     [
       'the pod',
       shellPod('p', '', {}, withStorageLimit('1Mi')),
-      { total: 2 * mebi },
+      { total: 2 * mebibyte },
       'Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ',
     ],
     [
       'a container',
       shellPod('p', '', {}, withStorageLimit('1Mi')),
-      { bytesByContainer: new Map([['main', 2 * mebi]]) },
+      { bytesByContainer: new Map([['main', 2 * mebibyte]]) },
       'Container main exceeded its local ephemeral storage limit "1Mi". ',
     ],
     ['no limit', shellPod('p', ''), { total: 2 ** 40 }, undefined],
   ];
   for (const [name, pod, use, message] of cases)
-    t.equal(localStorageProblem(pod, { ...noUse, ...use })?.message, message, name);
+    t.equal(findExceededLimit(pod, { ...zeroUsage, ...use })?.message, message, name);
 });
 
 t.test('pods without storage limits are not measured; critical pods are not evicted', async (t) => {
@@ -49,22 +49,22 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const unlimited = shellPod('free', '');
   const criticalPod = shellPod('critical', '', { priority: 2_000_000_000 }, withStorageLimit('1Mi'));
   const greedyPod = shellPod('greedy', '', {}, withStorageLimit('1Mi'));
-  const measured: string[] = [];
+  const measuredNames: string[] = [];
   const evictedNames: string[] = [];
   const manager = new LocalStorageManager({
     world,
     log,
     listPods: () => [unlimited, criticalPod, greedyPod],
-    measure: async ({ metadata }) => {
-      measured.push(metadata.name);
-      return { ...noUse, total: 2 * mebi };
+    measureUsage: async ({ metadata }) => {
+      measuredNames.push(metadata.name);
+      return { ...zeroUsage, total: 2 * mebibyte };
     },
     evict: ({ metadata }) => void evictedNames.push(metadata.name),
   });
   manager.start();
   await simulation.run({ untilMs: 15_000 });
   manager.stop();
-  t.strictSame(measured, ['greedy']);
+  t.strictSame(measuredNames, ['greedy']);
   t.strictSame(evictedNames, ['greedy']);
 });
 
@@ -73,9 +73,9 @@ t.test('disk usage includes files in nested folders', async (t) => {
   t.teardown(() => world.disk.remove(folder));
   await world.disk.makeDirectory(`${folder}/a/b`);
   const baselineBytes = await diskUse(folder);
-  await world.disk.writeFileAtomic(`${folder}/a/b/file`, 'x'.repeat(mebi));
+  await world.disk.writeFileAtomic(`${folder}/a/b/file`, 'x'.repeat(mebibyte));
   const used = (await diskUse(folder)) - baselineBytes;
-  t.ok(used >= mebi && used < mebi + 64 * 1024, `${used}`);
+  t.ok(used >= mebibyte && used < mebibyte + 64 * 1024, `${used}`);
   t.equal(await diskUse(`${folder}/absent`), 0);
 });
 
@@ -87,22 +87,22 @@ t.test('memory limits count the private memory of a container', async (t) => {
   const allocateScript = (megabytes: number) =>
     `x=$(head -c ${megabytes}000000 /dev/zero | tr '\\0' a); echo grown; sleep 60`;
   const withMemoryLimit = (amount: string) => ({ resources: { limits: { memory: amount } } });
-  const never = { restartPolicy: 'Never' };
-  api.putPod(shellPod('greedy', allocateScript(16), never, withMemoryLimit('10Mi')));
-  api.putPod(shellPod('modest', allocateScript(2), never, withMemoryLimit('10Mi')));
-  api.putPod(shellPod('free', allocateScript(16), never));
+  const neverRestart = { restartPolicy: 'Never' };
+  api.putPod(shellPod('greedy', allocateScript(16), neverRestart, withMemoryLimit('10Mi')));
+  api.putPod(shellPod('modest', allocateScript(2), neverRestart, withMemoryLimit('10Mi')));
+  api.putPod(shellPod('free', allocateScript(16), neverRestart));
   // Like a server with preforked workers: each worker inherits the string, but the memory pages are shared.
   const workers = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
   api.putPod(
-    shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), never, withMemoryLimit('100Mi')),
+    shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), neverRestart, withMemoryLimit('100Mi')),
   );
-  const runningStateGetter = (name: string) => () => main(api.pod(name))?.state?.running;
+  const runningStateGetter = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, runningStateGetter(name));
   const readForkedStats = async () =>
     (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
   // Wait until the summed RSS, which counts shared pages once per worker, is well above the 100Mi limit.
-  while (((await readForkedStats())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
-  const getGreedyTermination = () => main(api.pod('greedy'))?.state?.terminated;
+  while (((await readForkedStats())?.memoryBytes ?? 0) < 150 * mebibyte) await world.timers.sleep(25);
+  const getGreedyTermination = () => mainContainerStatus(api.pod('greedy'))?.state?.terminated;
   while (getGreedyTermination() === undefined) {
     await kubelet.runtime.enforceMemoryLimits();
     await world.timers.sleep(100);
@@ -115,9 +115,9 @@ t.test('memory limits count the private memory of a container', async (t) => {
 
   const [modestContainer] = await kubelet.runtime.ListContainers('uid-modest');
   const cpuSettings = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
-  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', { ...cpuSettings, memoryLimitInBytes: mebi });
+  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', { ...cpuSettings, memoryLimitInBytes: mebibyte });
   await kubelet.runtime.enforceMemoryLimits();
-  t.match(await eventually('killed at the new limit', () => main(api.pod('modest'))?.state?.terminated), {
+  t.match(await eventually('killed at the new limit', () => mainContainerStatus(api.pod('modest'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
 
@@ -125,7 +125,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   const [unlimited] = await kubelet.runtime.ListContainers('uid-free');
   await kubelet.runtime.UpdateContainerResources(unlimited?.id ?? '', {
     ...cpuSettings,
-    memoryLimitInBytes: 40 * mebi,
+    memoryLimitInBytes: 40 * mebibyte,
   });
   await kubelet.runtime.enforceMemoryLimits();
   t.ok(runningStateGetter('free')());
@@ -135,7 +135,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   t.teardown(() => command.close());
   await command.stdout[Symbol.asyncIterator]().next();
   await kubelet.runtime.enforceMemoryLimits();
-  t.match(await eventually('killed for the exec command', () => main(api.pod('free'))?.state?.terminated), {
+  t.match(await eventually('killed for the exec command', () => mainContainerStatus(api.pod('free'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
 });
@@ -148,16 +148,16 @@ t.test('the largest container is OOM-killed when a pod exceeds its pod-level mem
   const containers = Object.entries({ main: 20, small: 12 }).map(([name, mebibytes]) => ({
     name,
     image: 'busybox',
-    command: ['sh', '-c', `dd if=/dev/zero bs=${mebibytes * mebi} count=1 | sleep 60`],
+    command: ['sh', '-c', `dd if=/dev/zero bs=${mebibytes * mebibyte} count=1 | sleep 60`],
   }));
   const spec = { restartPolicy: 'Never', resources: { limits: { memory: '30Mi' } }, containers };
   api.putPod({ ...shellPod('shared', ''), spec });
-  while (main(api.pod('shared'))?.state?.terminated === undefined) {
+  while (mainContainerStatus(api.pod('shared'))?.state?.terminated === undefined) {
     await kubelet.runtime.enforceMemoryLimits();
     await world.timers.sleep(100);
   }
   await kubelet.runtime.enforceMemoryLimits();
-  t.equal(main(api.pod('shared'))?.state?.terminated?.reason, 'OOMKilled');
+  t.equal(mainContainerStatus(api.pod('shared'))?.state?.terminated?.reason, 'OOMKilled');
   const containerStatuses = await kubelet.runtime.ListContainers('uid-shared');
   t.equal(containerStatuses.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');
 });
@@ -176,6 +176,6 @@ t.test("a pod runs with a volume whose mountPath is an ancestor of the pod's hos
   for (const name of ['below', 'inside'])
     await eventually(name, () => api.pod(name)?.status?.phase === 'Succeeded');
   const sandboxes = await kubelet.runtime.ListPodSandbox();
-  const inside = sandboxes.find(({ name }) => name === 'inside');
-  t.ok(await world.disk.exists(`${inside?.directory}/volumes/tmp/made`), 'the file is in the volume');
+  const insideSandbox = sandboxes.find(({ name }) => name === 'inside');
+  t.ok(await world.disk.exists(`${insideSandbox?.directory}/volumes/tmp/made`), 'the file is in the volume');
 });

@@ -9,7 +9,7 @@ import { Backoff } from '../src/pod/containers/backoff.js';
 import { expandVariables } from '../src/pod/sources/env.js';
 import { isOwnWrite } from '../src/pod/status/written-status.js';
 import { commandOf } from '../src/runtime/process/images.js';
-import { addressAt, gatewayOf, nextAddress } from '../src/runtime/process/network.js';
+import { addressAt, gatewayOf, nextFreeAddressIndex } from '../src/runtime/process/network.js';
 import { hostPathOf } from '../src/runtime/process/paths.js';
 
 t.test('variables are expanded and escaped as in Kubernetes', async (t) => {
@@ -28,8 +28,8 @@ t.test('the back-off doubles up to 300 s', async (t) => {
 
 t.test('pod IP allocation skips reserved and used addresses of the CIDR', async (t) => {
   t.equal(addressAt('127.64.1.0/24', 2), '127.64.1.2');
-  t.equal(nextAddress('10.0.0.0/29', new Set(['10.0.0.2']), 1), 3);
-  t.equal(nextAddress('10.0.0.0/30', new Set(['10.0.0.2']), 1), undefined);
+  t.equal(nextFreeAddressIndex('10.0.0.0/29', new Set(['10.0.0.2']), 1), 3);
+  t.equal(nextFreeAddressIndex('10.0.0.0/30', new Set(['10.0.0.2']), 1), undefined);
 });
 
 t.test('a path below a mount is mapped to its host directory', async (t) => {
@@ -73,7 +73,7 @@ t.test('a node reports the fields that Helm charts read', async (t) => {
 t.test('the command and args of a container override the entrypoint and cmd of its image', async (t) => {
   const commandLine = (image: object, command: string[], args: string[]) => {
     const commandParts = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
-    return [...commandParts.ofImage, ...commandParts.fromSpec].join(' ');
+    return [...commandParts.fromImage, ...commandParts.fromSpec].join(' ');
   };
   const busybox = { cmd: ['sh'], optionsTo: ['sh'] };
   t.equal(commandLine(busybox, [], []), 'sh');

@@ -21,13 +21,13 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
     const stderr = new TextEncoder().encode('RTNETLINK answers: Network is unreachable');
     return { exitCode, signal: null, stdout: new Uint8Array(0), stderr, timedOut: false };
   };
-  const { spawn, interactive, reference, isAlive, signal } = world.processes;
-  const processes = { spawn, interactive, reference, isAlive, signal, run };
+  const { spawn, spawnInteractive, reference, isAlive, signal } = world.processes;
+  const processes = { spawn, spawnInteractive, reference, isAlive, signal, run };
   const nodeList = { metadata: { resourceVersion: '1' }, items: [makeNode('node-1', 1), makeNode('node-2', 2)] };
-  const never = new Promise<never>(() => {});
+  const neverResolves = new Promise<never>(() => {});
   const client = new Client({
     request: async () => ({ code: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(nodeList)) }),
-    stream: () => never,
+    stream: () => neverResolves,
     close: async () => undefined,
   });
   const { log } = silentTelemetry(world, 'kubelet', 'test');

@@ -52,9 +52,9 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   await once(peer, 'listening');
   const peerPort = Number(propertiesOf(peer.address()).port);
   const podProcess = spawn(process.execPath, ['-e', program, String(peerPort)]);
-  const [[printed], [outgoing]] = await Promise.all([once(podProcess.stdout, 'data'), once(peer, 'connection')]);
+  const [[printed], [socketFromPod]] = await Promise.all([once(podProcess.stdout, 'data'), once(peer, 'connection')]);
   const port = Number(printed);
-  const incoming = connect({ host: podIp, port, localAddress: peerIp });
+  const socketToPod = connect({ host: podIp, port, localAddress: peerIp });
   const world = createRealWorld({ host: 'node-1' });
   const sandbox = { id: 'u', uid: 'u', namespace: 'default', name: 'db', ip: podIp };
   const sampler = new SocketSampler({
@@ -70,7 +70,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   });
   t.teardown(() => {
     sampler.stop();
-    for (const socket of [incoming, outgoing]) socket.destroy();
+    for (const socket of [socketToPod, socketFromPod]) socket.destroy();
     peer.close();
     podProcess.kill();
   });
@@ -78,8 +78,8 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     const { pods } = await sampler.sample();
     return Object.fromEntries((pods[0]?.flows ?? []).map((flow) => [flow.direction, flow]));
   };
-  incoming.write('hello');
-  await once(incoming, 'data');
+  socketToPod.write('hello');
+  await once(socketToPod, 'data');
   t.strictSame(
     (await sampler.sample()).pods.map(({ pod, listening }) => ({ pod, listening })),
     [{ pod: 'default/db', listening: [{ protocol: 'TCP', address: podIp, port }] }],
@@ -87,8 +87,8 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   );
 
   podProcess.stdin.write('x'.repeat(300));
-  await once(outgoing, 'data');
-  outgoing.write('y'.repeat(70));
+  await once(socketFromPod, 'data');
+  socketFromPod.write('y'.repeat(70));
   await once(podProcess.stdout, 'data');
   t.hasStrict(await sampleFlows(), {
     in: { peerAddress: peerIp, port, connections: 1, receivedBytes: 0 },
@@ -96,7 +96,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   });
 
   // A minimum TTL of 255 makes the peer drop the pod's packets, which stalls the connection.
-  setSocketOptions([{ descriptor: outgoing._handle.fd, options: [{ name: 'IP_MINTTL', value: 255 }] }]);
+  setSocketOptions([{ descriptor: socketFromPod._handle.fd, options: [{ name: 'IP_MINTTL', value: 255 }] }]);
   podProcess.stdin.write('lost');
   while ((await sampleFlows()).out?.stalled !== 1) await sleep(200);
   t.hasStrict(

@@ -2,9 +2,9 @@ import t from 'tap';
 import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
-import { kubeletMetrics, resourceMetrics, statsSummary } from '../src/stats/pages.js';
+import { formatKubeletMetrics, resourceMetrics, statsSummary } from '../src/stats/pages.js';
 import { type StatsSnapshot, usageReport } from '../src/stats/snapshot.js';
-import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from './cluster.js';
+import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from './cluster.js';
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
   const fields = ['S', 7, 42, 42, 0, -1, 0, 0, 0, 0, 0, 150, 50, 30, 20, 20, 0, 1, 0, 9, 1e6, 256, 1];
@@ -66,7 +66,7 @@ t.test('the summary and the metrics endpoints report the same snapshot', async (
   t.match(resourceMetrics(snapshot), `\ncontainer_cpu_usage_seconds_total{${labels}} 2\n`);
   t.match(resourceMetrics(snapshot), '\nnode_memory_working_set_bytes 1307\n');
   t.match(resourceMetrics(snapshot), '\npod_cpu_usage_seconds_total{namespace="default",pod="web"} 3\n');
-  t.match(kubeletMetrics(snapshot), '\nkubelet_running_containers{container_state="running"} 2\n');
+  t.match(formatKubeletMetrics(snapshot), '\nkubelet_running_containers{container_state="running"} 2\n');
 });
 
 t.test('the usage report omits a container that has no CPU rate yet', async (t) => {
@@ -93,18 +93,18 @@ t.test('the usage of real processes includes their child processes', async (t) =
   );
   api.putPod(shellPod('idle', 'exec sleep 60'));
   for (const name of ['busy', 'idle'])
-    await eventually(`${name} runs`, () => main(api.pod(name))?.state?.running);
+    await eventually(`${name} runs`, () => mainContainerStatus(api.pod(name))?.state?.running);
   let containerStats = await kubelet.runtime.ListContainerStats();
   const statsOf = (name: string) => containerStats.find(({ podSandboxId }) => podSandboxId === `uid-${name}`);
   for (let attempt = 0; attempt < 100 && (statsOf('busy')?.cpuNanoSeconds ?? 0) < 1e8; attempt += 1) {
     await new Promise((resolve) => setTimeout(resolve, 50));
     containerStats = await kubelet.runtime.ListContainerStats();
   }
-  const [busyStats, idle] = [statsOf('busy'), statsOf('idle')];
+  const [busyStats, idleStats] = [statsOf('busy'), statsOf('idle')];
   t.ok((busyStats?.cpuNanoSeconds ?? 0) >= 1e8, 'a busy loop uses CPU time');
-  t.ok((idle?.cpuNanoSeconds ?? 0) < (busyStats?.cpuNanoSeconds ?? 0));
-  t.ok((idle?.memoryBytes ?? 0) > 100_000);
-  t.ok((busyStats?.processes ?? 0) > (idle?.processes ?? 0), 'child processes are counted');
+  t.ok((idleStats?.cpuNanoSeconds ?? 0) < (busyStats?.cpuNanoSeconds ?? 0));
+  t.ok((idleStats?.memoryBytes ?? 0) > 100_000);
+  t.ok((busyStats?.processes ?? 0) > (idleStats?.processes ?? 0), 'child processes are counted');
 });
 
 t.test('the summary has pressure stall metrics only where the kernel provides them', async (t) => {

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { parseChannelHeader, channels } from '@kubelab/api';
 import { type Message, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import t from 'tap';
-import { logTail } from '../src/log/reader.js';
+import { readLogTail } from '../src/log/reader.js';
 import { toHostArgv } from '../src/runtime/process/exec.js';
 import { streamingHandlers } from '../src/streaming/service.js';
 import {
@@ -22,7 +22,7 @@ const toBytes = (text: string) => new TextEncoder().encode(text);
 /** Acts as the apiserver on a stream to the kubelet: sends input and records the kubelet's messages. */
 class Caller {
   readonly #abort = new AbortController();
-  readonly #incoming: Message[] = [];
+  readonly #inputQueue: Message[] = [];
   #closed = false;
   #wake: () => void = () => {};
   readonly sent: Message[] = [];
@@ -38,7 +38,7 @@ class Caller {
 
   async #next(): Promise<IteratorResult<StreamMessage>> {
     for (;;) {
-      const message = this.#incoming.shift();
+      const message = this.#inputQueue.shift();
       if (message !== undefined) return { done: false, value: { ...message, trace: undefined } };
       if (this.#abort.signal.aborted) throw new WireError('canceled', 'gone');
       if (this.#closed) return { done: true, value: undefined };
@@ -49,7 +49,7 @@ class Caller {
   }
 
   sendText(channel: number, text: string, end = false): void {
-    this.#incoming.push({ head: { channel, end }, payload: toBytes(text) });
+    this.#inputQueue.push({ head: { channel, end }, payload: toBytes(text) });
     this.#wake();
   }
 
@@ -134,10 +134,10 @@ t.test('exec runs in the container, with its environment', async (t) => {
   await teeExec.served;
   t.equal(teeExec.caller.receivedText(channels.stdout), 'one two');
   t.match(teeExec.caller.receivedText(channels.error), /Success/);
-  const listing = openStream(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
-  await listing.served;
+  const listingExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
+  await listingExec.served;
   t.equal(
-    listing.caller.receivedText(channels.stdout),
+    listingExec.caller.receivedText(channels.stdout),
     'one twofile\n',
     'the same mount, the same working directory',
   );
@@ -185,7 +185,7 @@ t.test('exec commands are stopped when their container stops or their client dis
   const disconnectedProcess = await pidOf(disconnectedExec.caller);
   disconnectedExec.caller.disconnect();
   await disconnectedExec.served;
-  for (let n = 0; n < 100 && (await world.processes.isAlive(disconnectedProcess)); n += 1)
+  for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(disconnectedProcess)); attempt += 1)
     await world.timers.sleep(20);
   t.notOk(
     await world.processes.isAlive(disconnectedProcess),
@@ -220,7 +220,7 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
   if (reference === undefined) throw new Error('the command did not run');
-  for (let n = 0; n < 100 && (await world.processes.isAlive(reference)); n += 1) await world.timers.sleep(20);
+  for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(reference)); attempt += 1) await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(reference));
   t.match(await restartedKubelet.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
 });
@@ -248,7 +248,7 @@ t.test('attach streams only new output, and forwards input', async (t) => {
   );
   const options = { uid: 'uid-ask', container: 'main', stdin: true, stdout: true, stderr: true };
   const [container] = await kubelet.runtime.ListContainers();
-  while ((await logTail(world, container?.logPath ?? '', 1)) === '') await world.timers.sleep(20);
+  while ((await readLogTail(world, container?.logPath ?? '', 1)) === '') await world.timers.sleep(20);
   const { caller, served } = openStream(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.stdin, 'hello\n');
   await eventually('it answers', () => caller.receivedText(channels.stdout).includes('got hello'));
@@ -290,12 +290,12 @@ t.test('a container with a TTY is stopped with SIGTERM, then SIGKILL', async (t)
   const script = 'trap "" HUP; trap "echo asked" TERM; echo $$$$; while :; do sleep 0.1; done';
   const kubelet = await startWithPod(t, 'hold', script, { restartPolicy: 'Never' }, { tty: true });
   const [container] = await kubelet.runtime.ListContainers();
-  const log = () => logTail(world, container?.logPath ?? '', 10);
-  while (!/^\d+/.test(await log())) await world.timers.sleep(20);
-  const reference = await world.processes.reference(Number.parseInt(await log(), 10));
+  const readLog = () => readLogTail(world, container?.logPath ?? '', 10);
+  while (!/^\d+/.test(await readLog())) await world.timers.sleep(20);
+  const reference = await world.processes.reference(Number.parseInt(await readLog(), 10));
   await kubelet.runtime.StopContainer(container?.id ?? '', 1_000);
-  t.match(await log(), /^\d+\r\nasked\r\n$/);
-  for (let n = 0; n < 100 && reference && (await world.processes.isAlive(reference)); n += 1)
+  t.match(await readLog(), /^\d+\r\nasked\r\n$/);
+  for (let attempt = 0; attempt < 100 && reference && (await world.processes.isAlive(reference)); attempt += 1)
     await world.timers.sleep(20);
   t.notOk(reference === undefined || (await world.processes.isAlive(reference)));
 });

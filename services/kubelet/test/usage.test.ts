@@ -10,7 +10,7 @@ import { StatsCollector } from '../src/stats/collector.js';
 import { formatMetricFamily } from '../src/stats/exposition.js';
 import { type Counters, ratesOf, workloadOf } from '../src/stats/usage-rates.js';
 import { UsageSampler } from '../src/stats/usage-sampler.js';
-import { eventually, freshDirectory, log, main, PodApi, shellPod, startKubelet, world } from './cluster.js';
+import { eventually, freshDirectory, log, mainContainerStatus, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
 interface ContainerSample {
   readonly pod: string;
@@ -43,7 +43,7 @@ function makeCounters(seconds: number, samples: readonly ContainerSample[]): Cou
     logPath: '',
   });
   const pods = samples.map((sample) => ({
-    ...namesOf(sample.pod),
+    ...podRefOf(sample.pod),
     startedAtMs: 0,
     containers:
       sample.cpuSeconds === undefined ? [] : [{ ...commonFields, ...use(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
@@ -68,7 +68,7 @@ function makeCounters(seconds: number, samples: readonly ContainerSample[]): Cou
   };
 }
 
-const namesOf = (name: string) => ({ uid: name, name, namespace: 'default', workload: '' });
+const podRefOf = (name: string) => ({ uid: name, name, namespace: 'default', workload: '' });
 
 t.test('the usage of pods and of the node is computed from two samples', async (t) => {
   const previousCounters = makeCounters(100, [
@@ -76,7 +76,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     { pod: 'restarted', attempt: 3, cpuSeconds: 9 },
     { pod: 'crashing', attempt: 1 },
   ]);
-  const now = makeCounters(110, [
+  const currentCounters = makeCounters(110, [
     { pod: 'steady', attempt: 0, cpuSeconds: 55, receivedBytes: 3_000 },
     { pod: 'restarted', attempt: 5, cpuSeconds: 1 },
     { pod: 'crashing', attempt: 1 },
@@ -88,9 +88,9 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   };
   const input = {
     previousCounters,
-    now,
-    initialSamples: [{ id: 'brief_main_0', pod: namesOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
-    podIdentities: ['steady', 'restarted', 'crashing', 'done'].map(namesOf),
+    currentCounters,
+    initialSamples: [{ id: 'brief_main_0', pod: podRefOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
+    podIdentities: ['steady', 'restarted', 'crashing', 'done'].map(podRefOf),
     pods: [boundPod('steady', 'Running'), boundPod('done', 'Succeeded')],
     allocatable: { cpu: '4', memory: '4k' },
   };
@@ -152,10 +152,10 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   };
   const sampler = new UsageSampler({ ...dependencies, pods: () => [], allocatable: {} });
   api.putPod(shellPod('brief', 'exec sleep 60', { restartPolicy: 'Never' }));
-  await eventually('it runs', () => main(api.pod('brief'))?.state?.running);
-  const ids = (await runtime.ListContainers()).map(({ id }) => id);
-  await sampler.started(ids);
-  for (const id of ids) await runtime.StopContainer(id, 0);
+  await eventually('it runs', () => mainContainerStatus(api.pod('brief'))?.state?.running);
+  const containerIds = (await runtime.ListContainers()).map(({ id }) => id);
+  await sampler.started(containerIds);
+  for (const id of containerIds) await runtime.StopContainer(id, 0);
   await sampler.recordSnapshot(10_000, await new StatsCollector(dependencies).snapshot());
   const [, pods] = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
   t.has(pods, { node: 'n', figures: ['memory'], rows: [['brief', 'default']] });

@@ -21,27 +21,27 @@ export class ScriptedRuntime extends HollowRuntime {
   readonly execHandlers = new Map<string, () => ExecResult>();
   /** If set, UpdateContainerResources fails with this message. */
   resizeError: string | undefined;
-  now: () => number = () => 0;
+  nowMs: () => number = () => 0;
 
   override async StartContainer(id: string): Promise<void> {
-    this.calls.push(`${this.now()} start ${shortId(id)}`);
+    this.calls.push(`${this.nowMs()} start ${shortId(id)}`);
     await super.StartContainer(id);
   }
 
   override async StopContainer(id: string, timeoutMs: number): Promise<void> {
-    this.calls.push(`${this.now()} stop ${shortId(id)} ${timeoutMs}`);
+    this.calls.push(`${this.nowMs()} stop ${shortId(id)} ${timeoutMs}`);
     await super.StopContainer(id, timeoutMs);
   }
 
   override async UpdateContainerResources(id: string, resources: LinuxContainerResources): Promise<void> {
     const { memoryLimitInBytes, cpuQuota } = resources;
-    this.calls.push(`${this.now()} update ${shortId(id)} cpu ${cpuQuota} memory ${memoryLimitInBytes}`);
+    this.calls.push(`${this.nowMs()} update ${shortId(id)} cpu ${cpuQuota} memory ${memoryLimitInBytes}`);
     if (this.resizeError !== undefined) throw new RuntimeError(this.resizeError);
     await super.UpdateContainerResources(id, resources);
   }
 
   override async ExecSync(id: string, command: readonly string[] = []): Promise<ExecResult> {
-    this.calls.push(`${this.now()} exec ${shortId(id)} ${command.join(' ')}`);
+    this.calls.push(`${this.nowMs()} exec ${shortId(id)} ${command.join(' ')}`);
     const handler = this.execHandlers.get(command[0] ?? '');
     return handler?.() ?? { exitCode: 0, output: '', timedOut: false };
   }
@@ -91,7 +91,7 @@ export function virtualKubelet(
   const queue = new WorkQueue(world);
   const runtime = new ScriptedRuntime({ world, wheel, podCidr: '10.128.0.0/24', nodeIp: '127.0.0.1' });
   runtime.GetContainerEvents(({ namespace, name }) => queue.add(`${namespace}/${name}`));
-  runtime.now = () => simulation.nowMs;
+  runtime.nowMs = () => simulation.nowMs;
   const pods = new Informer<Pod>(client, podKind, { world, log });
   pods.addHandlers({ changed: (pod) => queue.add(keyOf(pod)), deleted: (pod) => queue.add(keyOf(pod)) });
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
@@ -100,9 +100,9 @@ export function virtualKubelet(
   const shared = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
   const rejects = () => shutdown.hasStarted;
   const options = { ...shared, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, rejects };
-  let manager = new PodManager(options);
+  let podManager = new PodManager(options);
   pods.start();
-  void runWorkers(queue, (key, context) => manager.reconcile(key, context), {
+  void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {
     workers: 8,
     log,
     name: 'test',
@@ -113,7 +113,7 @@ export function virtualKubelet(
     shutdownGracePeriodMs: 30_000,
     shutdownGracePeriodCriticalPodsMs: 10_000,
     listPods: () => pods.list(),
-    terminate: (pod, graceMs) => manager.shutDown(pod, graceMs),
+    terminate: (pod, graceMs) => podManager.shutDown(pod, graceMs),
     countRunningContainers: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,
@@ -137,7 +137,7 @@ export function virtualKubelet(
     remove: (name, graceSeconds = 30) => api.deletePod(name, world.clock.nowMs(), graceSeconds),
     evict: (name, message) => {
       const pod = api.pod(name);
-      if (pod !== undefined) manager.evict(pod, message);
+      if (pod !== undefined) podManager.evict(pod, message);
     },
     events: () => api.events.map(({ reason, message }) => `${reason}: ${message}`),
     advanceTime: async (ms) => {
@@ -146,7 +146,7 @@ export function virtualKubelet(
       await simulation.run({ untilMs: simulation.nowMs + ms });
     },
     restart: () => {
-      manager = new PodManager(options);
+      podManager = new PodManager(options);
       for (const pod of pods.list()) queue.add(keyOf(pod));
     },
     stop: () => {

@@ -30,7 +30,7 @@ async function backUpVolume(root: string, afterChunk?: (pieces: number) => unkno
 }
 
 /** Lists each file with the metadata that a backup must preserve. */
-function listing(folder: string): string[] {
+function listFiles(folder: string): string[] {
   const format = '%P|%y|%m|%U|%G|%n|%l|%Ts\\n';
   return execFileSync('find', [folder, '-printf', format], { encoding: 'latin1' }).split('\n').sort();
 }
@@ -63,7 +63,7 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   execFileSync('tar', ['-xpf', '-', '--numeric-owner', '-C', `${root}/c`], { input: archive });
   const readCopy = (copy: string) => fs.readFileSync(`${root}/${copy}/${volume}/second name`);
   for (const copy of ['b', 'c']) {
-    t.strictSame(listing(`${root}/${copy}/${volume}`), listing(`${root}/a/${volume}`));
+    t.strictSame(listFiles(`${root}/${copy}/${volume}`), listFiles(`${root}/a/${volume}`));
     t.ok(readCopy(copy).equals(readCopy('a')));
   }
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
@@ -122,7 +122,7 @@ t.test(
       await foldersIn(`${root}/b`).install(volume);
       execFileSync('tar', ['-xpf', '-', '-C', root], { input: archive });
       for (const copy of [`${root}/b/${volume}`, `${root}/${volume}`]) {
-        t.strictSame(listing(copy), listing(`${root}/a/${volume}`));
+        t.strictSame(listFiles(copy), listFiles(`${root}/a/${volume}`));
         execFileSync('diff', ['-r', '--no-dereference', copy, `${root}/a/${volume}`]);
       }
       fs.rmSync(root, { recursive: true });
@@ -170,7 +170,7 @@ t.test('no entry leaves its volume', async (t) => {
       /something other than a file/,
     ],
   ];
-  const listingBefore = listing(`${root}/outside`);
+  const listingBefore = listFiles(`${root}/outside`);
   for (const [entries, reason] of cases)
     await t.rejects(foldersIn(root).stage(volume, Readable.from(entries)), reason);
   const toFile = makeTarEntry(`${volume}/f`, 'symlink', `${root}/outside/new`);
@@ -184,7 +184,7 @@ t.test('no entry leaves its volume', async (t) => {
   await foldersIn(root).stage(volume, Readable.from([...twice, makeTarEntry(`${volume}/out/new`, 'file')]));
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
   await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([top])), /names no volume/);
-  t.strictSame(listing(`${root}/outside`), listingBefore);
+  t.strictSame(listFiles(`${root}/outside`), listingBefore);
 });
 
 t.test('only administrators may access volume data', async (t) => {

@@ -72,10 +72,10 @@ export class ApiActions implements SchedulerActions {
     try {
       const status = conditionPatch(pod.status?.conditions, condition, this.#world.clock.nowMs());
       const patch = { metadata: { uid }, status };
-      const isMarked = pod.status?.conditions?.some(
+      const hasDisruptionCondition = pod.status?.conditions?.some(
         (existingCondition) => existingCondition.reason === condition.reason && existingCondition.status === 'True',
       );
-      if (!isMarked) await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
+      if (!hasDisruptionCondition) await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
       await pods.delete({ namespace, name }, { preconditions: { uid } });
     } catch (error) {
       if (error instanceof ApiError && isNotFound(error)) return; // The pod has already been deleted.

@@ -9,9 +9,9 @@ import { errorStatus, type Status, unschedulable } from './framework/status.js';
 type Sleep = (delayMs: number, signal: AbortSignal) => Promise<void>;
 
 /** Runs the Reserve plugins. Returns the status of the first plugin that rejects the pod. */
-export function reserve(profile: Profile, info: PodInfo, node: NodeInfo): Status | undefined {
+export function reserve(profile: Profile, podInfo: PodInfo, node: NodeInfo): Status | undefined {
   for (const plugin of profile.plugins.reserve) {
-    const status = plugin.reserve?.(info, node);
+    const status = plugin.reserve?.(podInfo, node);
     if (status !== undefined) return status;
   }
   return undefined;
@@ -21,10 +21,10 @@ export function reserve(profile: Profile, info: PodInfo, node: NodeInfo): Status
  * Runs the Permit plugins, the last step of the scheduling cycle. Returns a rejection, or the permits that
  * the binding must wait for.
  */
-export function permit(profile: Profile, info: PodInfo, nodeName: string): Status | readonly PermitWait[] {
+export function permit(profile: Profile, podInfo: PodInfo, nodeName: string): Status | readonly PermitWait[] {
   const waits: PermitWait[] = [];
   for (const plugin of profile.plugins.permit) {
-    const result = plugin.permit?.(info, nodeName);
+    const result = plugin.permit?.(podInfo, nodeName);
     if (result === undefined) continue;
     if ('code' in result) return result;
     waits.push(result);
@@ -33,8 +33,8 @@ export function permit(profile: Profile, info: PodInfo, nodeName: string): Statu
 }
 
 /** Rolls back the Reserve plugins in reverse order. */
-export function unreserve(profile: Profile, info: PodInfo, nodeName: string): void {
-  for (const plugin of [...profile.plugins.reserve].reverse()) plugin.unreserve?.(info, nodeName);
+export function unreserve(profile: Profile, podInfo: PodInfo, nodeName: string): void {
+  for (const plugin of [...profile.plugins.reserve].reverse()) plugin.unreserve?.(podInfo, nodeName);
 }
 
 /** Waits until all permits are granted. Returns a rejection after the shortest timeout. */
@@ -57,26 +57,26 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
 /** Runs all PreBind plugins, then the Bind plugins until one binds the pod, then all PostBind plugins. */
 export async function bindPod(
   profile: Profile,
-  info: PodInfo,
+  podInfo: PodInfo,
   nodeName: string,
 ): Promise<Status | undefined> {
   for (const plugin of profile.plugins.preBind) {
-    const status = await plugin.preBind?.(info, nodeName);
+    const status = await plugin.preBind?.(podInfo, nodeName);
     if (status !== undefined) return withPhase('PreBind', status);
   }
-  const status = await runBindPlugins(profile.plugins.bind, info, nodeName);
+  const status = await runBindPlugins(profile.plugins.bind, podInfo, nodeName);
   if (status !== undefined) return status;
-  for (const plugin of profile.plugins.postBind) plugin.postBind?.(info, nodeName);
+  for (const plugin of profile.plugins.postBind) plugin.postBind?.(podInfo, nodeName);
   return undefined;
 }
 
 async function runBindPlugins(
   binders: readonly Plugin[],
-  info: PodInfo,
+  podInfo: PodInfo,
   nodeName: string,
 ): Promise<Status | undefined> {
   for (const binder of binders) {
-    const result = await binder.bind?.(info, nodeName);
+    const result = await binder.bind?.(podInfo, nodeName);
     if (result === 'bound') return undefined;
     if (result !== undefined && result !== 'skip') return withPhase('Bind', result);
   }

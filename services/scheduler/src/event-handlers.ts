@@ -23,7 +23,7 @@ export interface EventTargets {
   readonly statuses: StatusWriter;
   readonly traces?: PodTraces | undefined;
   /** Whether the pod belongs to one of this scheduler's profiles. */
-  isMine(pod: Pod): boolean;
+  isResponsibleFor(pod: Pod): boolean;
   /** Returns the scheduling queue, or undefined while another scheduler is the leader. */
   queue(): SchedulingQueue | undefined;
 }
@@ -37,7 +37,7 @@ export function addEventHandlers(targets: EventTargets): void {
   const podHandler = new PodEvents(targets);
   informers.pods.addHandlers({
     changed: (pod, before, trace) => {
-      if ((pod.spec?.nodeName ?? '') === '') targets.traces?.note(keyOf(pod), trace);
+      if ((pod.spec?.nodeName ?? '') === '') targets.traces?.record(keyOf(pod), trace);
       podHandler.onChanged(pod, before);
     },
     deleted: (pod) => {
@@ -87,7 +87,7 @@ class PodEvents {
   }
 
   onChanged(pod: Pod, before: Pod | undefined): void {
-    const { cache, nominator, statuses, isMine, queue } = this.#targets;
+    const { cache, nominator, statuses, isResponsibleFor, queue } = this.#targets;
     const key = keyOf(pod);
     if (isFinished(pod)) {
       if (before !== undefined && !isFinished(before)) this.onDeleted(pod);
@@ -108,7 +108,7 @@ class PodEvents {
       for (const event of events) queue()?.handleEvent(event);
       return;
     }
-    if (isMine(pod)) this.#pendingPodChanged(pod, before);
+    if (isResponsibleFor(pod)) this.#pendingPodChanged(pod, before);
   }
 
   onDeleted(pod: Pod): void {
@@ -145,8 +145,8 @@ class PodEvents {
     }
     // Retry a pod immediately if it lost its nominated node to a higher-priority pod. If a failed binding
     // cleared the nomination (SchedulerError), the pod waits for its back-off instead.
-    const isDisplaced = before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName;
-    if (isDisplaced && !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulerError'))
+    const lostNomination = before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName;
+    if (lostNomination && !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulerError'))
       schedulingQueue.activate(key);
   }
 }

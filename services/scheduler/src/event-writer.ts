@@ -38,7 +38,7 @@ interface EventSeries {
   readonly event: KubeObject;
   readonly trace: Traceparent | undefined;
   count: number;
-  lastMs: number;
+  lastObservedAtMs: number;
   writtenMs: number;
 }
 
@@ -61,7 +61,7 @@ export class EventWriter {
   readonly #repeatable = new Map<string, EventSeries>();
   readonly #pendingWrites = new Set<EventSeries>();
   #timer: Timer | undefined;
-  #lastNanos = 0n;
+  #lastNameNanos = 0n;
   #isWriting = false;
   #droppedCount = 0;
 
@@ -86,12 +86,12 @@ export class EventWriter {
     const series = mayRepeat ? this.#repeatable.get(key) : undefined;
     if (series !== undefined) {
       series.count += 1;
-      series.lastMs = nowMs;
+      series.lastObservedAtMs = nowMs;
       if (series.count === 2) this.#enqueue(series);
       return;
     }
     const event = this.#buildEvent(pod, input, nowMs);
-    const newSeries = { event, trace: input.trace, count: 1, lastMs: nowMs, writtenMs: nowMs };
+    const newSeries = { event, trace: input.trace, count: 1, lastObservedAtMs: nowMs, writtenMs: nowMs };
     if (mayRepeat && this.#repeatable.size < repeatableMax) this.#repeatable.set(key, newSeries);
     this.#enqueue(newSeries);
   }
@@ -100,13 +100,13 @@ export class EventWriter {
     const profile = (related ?? pod).spec?.schedulerName;
     // Names contain the time in nanoseconds, so that a pod's Events are listed in chronological order.
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n;
-    this.#lastNanos = nanos > this.#lastNanos ? nanos : this.#lastNanos + 1n;
+    this.#lastNameNanos = nanos > this.#lastNameNanos ? nanos : this.#lastNameNanos + 1n;
     const { name, namespace = 'default', uid } = pod.metadata;
     const prefix = name.length > prefixLengthMax ? uid : name;
     return {
       apiVersion: 'events.k8s.io/v1',
       kind: 'Event',
-      metadata: { namespace, name: `${prefix}.${this.#lastNanos.toString(16)}` },
+      metadata: { namespace, name: `${prefix}.${this.#lastNameNanos.toString(16)}` },
       eventTime: microTimestamp(nowMs),
       reportingController: profile,
       reportingInstance: `${profile}-${this.#dependencies.instance}`,
@@ -121,16 +121,16 @@ export class EventWriter {
   #flushSeries(): void {
     const nowMs = this.#dependencies.world.clock.nowMs();
     for (const [key, series] of this.#repeatable) {
-      const isFinished = nowMs - series.lastMs > seriesIdleMs;
+      const isFinished = nowMs - series.lastObservedAtMs > seriesIdleMs;
       if (isFinished) this.#repeatable.delete(key);
       if (series.count > 2 && (isFinished || nowMs - series.writtenMs >= refreshMs)) this.#enqueue(series);
     }
   }
 
-  #enqueue(occurrences: EventSeries): void {
+  #enqueue(series: EventSeries): void {
     // Without a timer, the writer is not running.
     if (this.#timer === undefined) return;
-    if (this.#pendingWrites.size < pendingMax) this.#pendingWrites.add(occurrences);
+    if (this.#pendingWrites.size < pendingMax) this.#pendingWrites.add(series);
     else this.#droppedCount += 1;
     if (!this.#isWriting) void this.#writePending();
   }
@@ -154,13 +154,13 @@ export class EventWriter {
     this.#droppedCount = 0;
   }
 
-  async #write({ event, trace, count, lastMs }: EventSeries): Promise<void> {
+  async #write({ event, trace, count, lastObservedAtMs }: EventSeries): Promise<void> {
     const events = this.#dependencies.client.for(seriesEventKind);
     if (count === 1) {
       await events.create(event, { trace });
       return;
     }
-    const series = { count, lastObservedTime: microTimestamp(lastMs) };
+    const series = { count, lastObservedTime: microTimestamp(lastObservedAtMs) };
     try {
       await events.patch(event.metadata, 'strategic', { series });
     } catch (error) {

@@ -70,28 +70,28 @@ export class Informers implements Listers {
   readonly resourceClaims: Informer<ResourceClaim>;
 
   constructor(client: Client, options: { readonly world: World; readonly log: Logger }) {
-    const informerFor = <T extends KubeObject>(kind: KindInfo) =>
+    const createInformer = <T extends KubeObject>(kind: KindInfo) =>
       new Informer<T>(client, kind, { ...options, mayBeAbsent: true });
-    this.pods = informerFor<Pod>(podKind);
-    this.nodes = informerFor<Node>(nodeKind);
-    this.namespaces = informerFor<Namespace>(namespaceKind);
-    this.services = informerFor<Service>(serviceKind);
-    this.replicaSets = informerFor<ReplicaSet>(replicaSetKind);
-    this.replicationControllers = informerFor<ReplicationController>(kindOf('ReplicationController'));
-    this.statefulSets = informerFor<StatefulSet>(kindOf('StatefulSet'));
-    this.disruptionBudgets = informerFor<PodDisruptionBudget>(kindOf('PodDisruptionBudget'));
-    this.claims = informerFor<PersistentVolumeClaim>(claimKind);
-    this.volumes = informerFor<PersistentVolume>(volumeKind);
-    this.storageClasses = informerFor<StorageClass>(kindOf('StorageClass'));
-    this.csiNodes = informerFor<CSINode>(kindOf('CSINode'));
-    this.csiDrivers = informerFor<CSIDriver>(kindOf('CSIDriver'));
-    this.storageCapacities = informerFor<CSIStorageCapacity>(kindOf('CSIStorageCapacity'));
-    this.volumeAttachments = informerFor<VolumeAttachment>(kindOf('VolumeAttachment'));
-    this.deviceClasses = informerFor<DeviceClass>(kindOf('DeviceClass'));
-    this.deviceTaintRules = informerFor<DeviceTaintRule>(kindOf('DeviceTaintRule'));
+    this.pods = createInformer<Pod>(podKind);
+    this.nodes = createInformer<Node>(nodeKind);
+    this.namespaces = createInformer<Namespace>(namespaceKind);
+    this.services = createInformer<Service>(serviceKind);
+    this.replicaSets = createInformer<ReplicaSet>(replicaSetKind);
+    this.replicationControllers = createInformer<ReplicationController>(kindOf('ReplicationController'));
+    this.statefulSets = createInformer<StatefulSet>(kindOf('StatefulSet'));
+    this.disruptionBudgets = createInformer<PodDisruptionBudget>(kindOf('PodDisruptionBudget'));
+    this.claims = createInformer<PersistentVolumeClaim>(claimKind);
+    this.volumes = createInformer<PersistentVolume>(volumeKind);
+    this.storageClasses = createInformer<StorageClass>(kindOf('StorageClass'));
+    this.csiNodes = createInformer<CSINode>(kindOf('CSINode'));
+    this.csiDrivers = createInformer<CSIDriver>(kindOf('CSIDriver'));
+    this.storageCapacities = createInformer<CSIStorageCapacity>(kindOf('CSIStorageCapacity'));
+    this.volumeAttachments = createInformer<VolumeAttachment>(kindOf('VolumeAttachment'));
+    this.deviceClasses = createInformer<DeviceClass>(kindOf('DeviceClass'));
+    this.deviceTaintRules = createInformer<DeviceTaintRule>(kindOf('DeviceTaintRule'));
     this.#hasTaintRules = hasFeature(options.world, 'DRADeviceTaintRules');
-    this.resourceSlices = informerFor<ResourceSlice>(kindOf('ResourceSlice'));
-    this.resourceClaims = informerFor<ResourceClaim>(resourceClaimKind);
+    this.resourceSlices = createInformer<ResourceSlice>(kindOf('ResourceSlice'));
+    this.resourceClaims = createInformer<ResourceClaim>(resourceClaimKind);
   }
 
   get #enabledInformers() {

@@ -18,7 +18,7 @@ export class PodTraces {
   }
 
   /** Records the trace of the latest write to a pod, if that trace is sampled. */
-  note(key: string, trace: Traceparent | undefined): void {
+  record(key: string, trace: Traceparent | undefined): void {
     if (!isSampled(trace)) return;
     this.#tracesByPod.set(key, trace);
     if (this.#tracesByPod.size <= tracesMax) return;

@@ -114,7 +114,7 @@ export class Scheduler {
       nominator: this.#nominator,
       statuses: this.#statuses,
       traces: this.#traces,
-      isMine: (pod) => this.#profiles.has(pod.spec?.schedulerName ?? ''),
+      isResponsibleFor: (pod) => this.#profiles.has(pod.spec?.schedulerName ?? ''),
       queue: () => this.#queue,
     });
   }
@@ -123,7 +123,7 @@ export class Scheduler {
     return this.#informers.synced;
   }
 
-  get leads(): boolean {
+  get isLeader(): boolean {
     return this.#queue !== undefined;
   }
 
@@ -359,7 +359,7 @@ export class Scheduler {
     queue.done(info);
     this.#nominator.remove(info.key);
     log.info({ pod: info.key, node: nodeName }, 'bound');
-    if (journal?.isKept) journalDecision(journal, info.uid, binding.record);
+    if (journal?.isEnabled) journalDecision(journal, info.uid, binding.record);
     const note = `Successfully assigned ${info.key} to ${nodeName}`;
     const trace = span?.traceparent;
     this.#eventWriter.record(info.pod, { reason: 'Scheduled', note, trace });
@@ -394,11 +394,11 @@ export class Scheduler {
 
   /** Handles a rejection by reserve, permit, preBind or bind. */
   #handleRejection(queue: SchedulingQueue, queued: QueuedPod, status: Status, nominatedNode?: ''): void {
-    const mark = { message: status.reasons.join(', '), nominatedNode };
+    const failure = { message: status.reasons.join(', '), nominatedNode };
     if (status.code === 'error')
-      this.#requeueAndReport(queue, queued, new Set(), { reason: 'SchedulerError', ...mark });
+      this.#requeueAndReport(queue, queued, new Set(), { reason: 'SchedulerError', ...failure });
     else
-      this.#requeueAndReport(queue, queued, new Set([status.plugin]), { reason: 'Unschedulable', ...mark });
+      this.#requeueAndReport(queue, queued, new Set([status.plugin]), { reason: 'Unschedulable', ...failure });
   }
 
   #handleFailedCycle(
@@ -422,7 +422,7 @@ export class Scheduler {
     queue: SchedulingQueue,
     queued: QueuedPod,
     plugins: ReadonlySet<string>,
-    mark: SchedulingFailure,
+    failure: SchedulingFailure,
   ): void {
     const { key } = queued.info;
     const pod = this.#informers.pods.get(key);
@@ -432,12 +432,12 @@ export class Scheduler {
       return;
     }
     const info = pod === queued.info.pod ? queued.info : createPodInfo(pod);
-    if (mark.nominatedNode !== undefined) this.#nominator.set(info, mark.nominatedNode);
+    if (failure.nominatedNode !== undefined) this.#nominator.set(info, failure.nominatedNode);
     queue.unschedulable(queued, info, plugins);
-    this.#eventWriter.record(pod, { reason: 'FailedScheduling', note: truncateMessage(mark.message) });
-    this.#statuses.mark(pod, mark);
+    this.#eventWriter.record(pod, { reason: 'FailedScheduling', note: truncateMessage(failure.message) });
+    this.#statuses.reportFailure(pod, failure);
     if (queued.attempts > 1) return;
-    const text = `finds no node for pod ${key}: ${mark.message}`;
+    const text = `finds no node for pod ${key}: ${failure.message}`;
     this.#dependencies.tracer?.recordStep({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
   }
 }

@@ -1,6 +1,6 @@
 import { Client, connectCluster, LeaderElector, watchableProcess } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { type MayChange, serveWire } from '@kubelab/wire';
+import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { defaultConfiguration, parseConfiguration } from './config/configuration.js';
 import { whyService } from './record/why-service.js';
@@ -9,7 +9,7 @@ import { Scheduler } from './scheduler.js';
 export const leaseName = 'kube-scheduler';
 
 export interface SchedulerConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   /** The path of a kubeconfig, whose apiserver is used instead of `apiservers`. */
   readonly kubeconfig?: string | undefined;
   /** The text of a KubeSchedulerConfiguration. If omitted, Kubernetes' defaults apply. */

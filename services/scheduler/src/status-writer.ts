@@ -23,25 +23,25 @@ export class StatusWriter {
   readonly #dependencies: { readonly world: World; readonly log: Logger; readonly client: Client };
   readonly #pendingWrites = new Map<string, { readonly pod: Pod; readonly mark: SchedulingFailure }>();
   /** The latest write in flight for each pod. */
-  readonly #inFlight = new Map<string, Promise<void>>();
+  readonly #inFlightWrites = new Map<string, Promise<void>>();
   #activeWriters = 0;
 
   constructor(dependencies: { readonly world: World; readonly log: Logger; readonly client: Client }) {
     this.#dependencies = dependencies;
   }
 
-  mark(pod: Pod, mark: SchedulingFailure): void {
-    const message = truncateMessage(mark.message);
+  reportFailure(pod: Pod, failure: SchedulingFailure): void {
+    const message = truncateMessage(failure.message);
     const currentCondition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
-    const nominated = mark.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
-    const isSame = currentCondition?.status === 'False' && currentCondition.reason === mark.reason && currentCondition.message === message;
-    const isChanging = this.#pendingWrites.has(keyOf(pod)) || this.#inFlight.has(keyOf(pod));
+    const desiredNomination = failure.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
+    const isConditionUnchanged = currentCondition?.status === 'False' && currentCondition.reason === failure.reason && currentCondition.message === message;
+    const hasPendingWrite = this.#pendingWrites.has(keyOf(pod)) || this.#inFlightWrites.has(keyOf(pod));
     // The cached pod may not show the nomination of a binding that has just failed.
-    const clearsNomination = mark.reason === 'SchedulerError' && mark.nominatedNode === '';
-    if (isSame && !isChanging && !clearsNomination && nominated === (pod.status?.nominatedNodeName ?? ''))
+    const clearsNomination = failure.reason === 'SchedulerError' && failure.nominatedNode === '';
+    if (isConditionUnchanged && !hasPendingWrite && !clearsNomination && desiredNomination === (pod.status?.nominatedNodeName ?? ''))
       return;
-    const nominatedNode = mark.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
-    this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: mark.reason, message, nominatedNode } });
+    const nominatedNode = failure.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
+    this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: failure.reason, message, nominatedNode } });
     if (this.#activeWriters < writesMax) void this.#runWriter();
   }
 
@@ -56,7 +56,7 @@ export class StatusWriter {
    */
   async dropAndWait(key: string): Promise<void> {
     this.drop(key);
-    await this.#inFlight.get(key);
+    await this.#inFlightWrites.get(key);
   }
 
   /** Announces the node to which the pod is being bound. The binding does not depend on this write. */
@@ -67,12 +67,12 @@ export class StatusWriter {
   async #runWriter(): Promise<void> {
     this.#activeWriters += 1;
     for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
-      const [key, { pod, mark }] = next;
+      const [key, { pod, mark: failure }] = next;
       this.#pendingWrites.delete(key);
-      const write = Promise.resolve(this.#inFlight.get(key)).then(() => this.#writeOne(pod, mark));
-      this.#inFlight.set(key, write);
+      const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() => this.#writeOne(pod, failure));
+      this.#inFlightWrites.set(key, write);
       await write;
-      if (this.#inFlight.get(key) === write) this.#inFlight.delete(key);
+      if (this.#inFlightWrites.get(key) === write) this.#inFlightWrites.delete(key);
     }
     this.#activeWriters -= 1;
   }

@@ -5,30 +5,30 @@ import { Snapshot } from '../src/cache/snapshot.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { node, makePod, withRequests, zone } from './support.js';
 
-const info = (...shape: Parameters<typeof makePod>) => createPodInfo(makePod(...shape));
+const makePodInfo = (...shape: Parameters<typeof makePod>) => createPodInfo(makePod(...shape));
 
 t.test('an assumed pod uses its resources until it is observed, forgotten or expired', async (t) => {
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
   const used = () => cache.node('a')?.milliCpu;
-  t.ok(cache.assume(info('x', withRequests('1')), 'a'));
-  t.notOk(cache.assume(info('x', withRequests('1')), 'a'), 'a pod cannot be assumed twice');
+  t.ok(cache.assume(makePodInfo('x', withRequests('1')), 'a'));
+  t.notOk(cache.assume(makePodInfo('x', withRequests('1')), 'a'), 'a pod cannot be assumed twice');
   t.equal(used(), 1_000);
-  cache.forget(info('x'));
+  cache.forget(makePodInfo('x'));
   t.equal(used(), 0);
 
-  cache.assume(info('x', withRequests('1')), 'a');
+  cache.assume(makePodInfo('x', withRequests('1')), 'a');
   t.strictSame(cache.expire(1e9), [], 'a pod does not expire while its binding is in progress');
-  cache.finishBinding(info('x'), 0);
+  cache.finishBinding(makePodInfo('x'), 0);
   t.strictSame(cache.expire(29_999), []);
   t.equal(cache.expire(30_000).length, 1);
   t.equal(used(), 0);
 
-  cache.assume(info('x', withRequests('1')), 'a');
-  cache.finishBinding(info('x'), 0);
-  cache.putPod(info('x', { on: 'a', ...withRequests('1') }), 'a');
+  cache.assume(makePodInfo('x', withRequests('1')), 'a');
+  cache.finishBinding(makePodInfo('x'), 0);
+  cache.putPod(makePodInfo('x', { on: 'a', ...withRequests('1') }), 'a');
   t.strictSame(cache.expire(1e9), [], 'an observed pod does not expire');
-  cache.forget(info('x'));
+  cache.forget(makePodInfo('x'));
   t.equal(used(), 1_000, 'an observed pod is not forgotten');
   cache.removePod('default/x');
   t.equal(used(), 0);
@@ -37,7 +37,7 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
 t.test('a binding that fails late does not affect a later pod of the same name', async (t) => {
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
-  const oldPod = info('db-0', withRequests('1'));
+  const oldPod = makePodInfo('db-0', withRequests('1'));
   const { metadata, ...rest } = makePod('db-0', withRequests('2'));
   const recreatedPod = createPodInfo({ ...rest, metadata: { ...metadata, uid: 'another' } });
   cache.assume(oldPod, 'a');
@@ -52,14 +52,14 @@ t.test('a binding that fails late does not affect a later pod of the same name',
 t.test('a pod counts on its observed node, not on the assumed one', async (t) => {
   const cache = new SchedulerCache();
   for (const name of ['a', 'b']) cache.putNode(node(name));
-  cache.assume(info('x', withRequests('1')), 'a');
-  cache.putPod(info('x', { on: 'b', ...withRequests('1') }), 'b');
+  cache.assume(makePodInfo('x', withRequests('1')), 'a');
+  cache.putPod(makePodInfo('x', { on: 'b', ...withRequests('1') }), 'b');
   t.strictSame([cache.node('a')?.milliCpu, cache.node('b')?.milliCpu], [0, 1_000]);
 });
 
 t.test('pods that were seen before their node are counted once the node is added', async (t) => {
   const cache = new SchedulerCache();
-  cache.putPod(info('x', { on: 'a', ...withRequests('1') }), 'a');
+  cache.putPod(makePodInfo('x', { on: 'a', ...withRequests('1') }), 'a');
   cache.putNode(node('a'));
   t.equal(cache.node('a')?.milliCpu, 1_000);
 });
@@ -71,7 +71,7 @@ t.test('a snapshot copies only nodes that changed', async (t) => {
   t.equal(snapshot.update(cache), 100);
   t.equal(snapshot.update(cache), 0);
   const untouched = snapshot.node('n1');
-  cache.assume(info('x', withRequests('1')), 'n0');
+  cache.assume(makePodInfo('x', withRequests('1')), 'n0');
   cache.putNode(node('n2', { cpu: '8' }));
   t.equal(snapshot.node('n0')?.milliCpu, 0, 'the snapshot does not change during a cycle');
   t.equal(snapshot.update(cache), 2);
@@ -104,7 +104,7 @@ t.test('the order of nodes alternates between zones', async (t) => {
 const podsByZoneQuery: DomainQuery = {
   key: 'k',
   topologyKey: zone,
-  includes: ({ unschedulable }) => !unschedulable,
+  includesNode: ({ unschedulable }) => !unschedulable,
   countPods: ({ pods }) => pods.length,
 };
 
@@ -120,7 +120,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   put('a1', 'a');
   put('b1', 'b');
   t.strictSame(countPodsByZone(), { a: 0, b: 0 });
-  cache.putPod(info('x', { on: 'a1' }), 'a1');
+  cache.putPod(makePodInfo('x', { on: 'a1' }), 'a1');
   t.strictSame(countPodsByZone(), { a: 1, b: 0 });
   put('a1', 'c');
   t.strictSame(countPodsByZone(), { b: 0, c: 1 });
@@ -147,32 +147,32 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   snapshot.update(cache);
   snapshot.countByDomain(podsByZoneQuery);
   for (let index = 0; index < 20_100; index += 1) {
-    if (index % 2 === 0) cache.assume(info('x'), 'a');
-    else cache.forget(info('x'));
+    if (index % 2 === 0) cache.assume(makePodInfo('x'), 'a');
+    else cache.forget(makePodInfo('x'));
     snapshot.update(cache);
   }
-  cache.assume(info('y'), 'a');
+  cache.assume(makePodInfo('y'), 'a');
   snapshot.update(cache);
-  t.equal(snapshot.countByDomain(podsByZoneQuery).in('a'), 1);
+  t.equal(snapshot.countByDomain(podsByZoneQuery).podsIn('a'), 1);
 });
 
 t.test('DomainCounts finds the lowest pod count, optionally overriding one domain’s count', async (t) => {
   const cache = new SchedulerCache();
   const counts = new DomainCounts(podsByZoneQuery);
-  t.equal(counts.lowest(), 0, 'without domains');
+  t.equal(counts.minPods(), 0, 'without domains');
   for (const [name, zoneName, pods] of [
     ['a', 'a', 3],
     ['b', 'b', 1],
     ['c', 'c', 2],
   ] as const) {
     cache.putNode(node(name, { labels: { [zone]: zoneName } }));
-    for (let index = 0; index < pods; index += 1) cache.putPod(info(`${name}${index}`, { on: name }), name);
+    for (let index = 0; index < pods; index += 1) cache.putPod(makePodInfo(`${name}${index}`, { on: name }), name);
     counts.take(name, cache.node(name));
   }
-  t.equal(counts.lowest(), 1);
-  t.equal(counts.lowest('b', 5), 2, 'another domain becomes the lowest');
-  t.equal(counts.lowest('a', 0), 0);
-  t.equal(counts.lowest('c', 9), 1);
+  t.equal(counts.minPods(), 1);
+  t.equal(counts.minPods('b', 5), 2, 'another domain becomes the lowest');
+  t.equal(counts.minPods('a', 0), 0);
+  t.equal(counts.minPods('c', 9), 1);
 });
 
 t.test(
@@ -190,7 +190,7 @@ t.test(
       },
     };
     cache.putNode(node('a', { labels: { [zone]: 'a' } }));
-    for (const name of ['x', 'y']) cache.putPod(info(name, { on: 'a', ...antiAffinity }), 'a');
+    for (const name of ['x', 'y']) cache.putPod(makePodInfo(name, { on: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
       [...snapshot.terms.byKind.requiredAnti.values()].map(({ domains }) => [...domains]);

@@ -12,7 +12,7 @@ const makeRequest = (name: string, fields: object = {}) => ({
   name,
   exactly: { deviceClassName: 'gpu', ...fields },
 });
-const onBus = (bus: number) => ({
+const selectBus = (bus: number) => ({
   selectors: [{ cel: { expression: `device.attributes["d"].bus == ${bus}` } }],
 });
 
@@ -38,11 +38,11 @@ function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
     typeof requests === 'string'
       ? requests
       : new DeviceSearch(requests, poolFinder(slices)(node('a')), new Set()).run();
-  return typeof result === 'string' ? result : result.map(({ offered }) => offered.device.name).join();
+  return typeof result === 'string' ? result : result.map(({ offeredDevice }) => offeredDevice.device.name).join();
 }
 
 t.test('the search backtracks if a later request needs a device that is already chosen', async (t) => {
-  const requests = [makeRequest('any'), makeRequest('special', onBus(7))];
+  const requests = [makeRequest('any'), makeRequest('special', selectBus(7))];
   t.equal(search({ requests }, slice([7, 8])), '1,0');
   const constraints = [{ matchAttribute: 'd/bus' }];
   t.equal(search({ requests, constraints }, slice([8, 7, 7])), '1,2');
@@ -59,6 +59,6 @@ t.test(
 );
 
 t.test('a search with too many combinations is abandoned', async (t) => {
-  const requests = [makeRequest('many', { count: 20 }), makeRequest('none', onBus(7))];
+  const requests = [makeRequest('many', { count: 20 }), makeRequest('none', selectBus(7))];
   t.equal(search({ requests }, slice(new Array(60).fill(1))), 'abandoned');
 });

@@ -7,7 +7,7 @@ import {
   createCluster,
   makeContainer,
   type NodeOptions,
-  near,
+  withAffinity,
   node,
   type PodOptions,
   makePod,
@@ -115,7 +115,7 @@ const cases: [
   [
     'InterPodAffinity',
     'a pod to be near',
-    near(termFor('web')),
+    withAffinity(termFor('web')),
     [podAdded(webLabels), podLabelsChanged({}, webLabels), nodeLabelsChanged({}, inEastZone)],
     [podAdded({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],

@@ -4,8 +4,8 @@ import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubel
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
-import { createCluster, listerOf, node, outcome, makePod } from './support.js';
-import { makePvc, meta, onHost, storageClasses, volume } from './volume-objects.js';
+import { createCluster, listerOf, node, outcomeOf, makePod } from './support.js';
+import { makePvc, metadataFor, pinnedToNode, storageClasses, volume } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
 const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
@@ -17,8 +17,8 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   });
   const upgraded = node('b');
   Object.assign(upgraded.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
-  t.match(outcome(createCluster({ nodes }).schedule(incomingPod)), "2 node(s) didn't match Pod's required features");
-  t.equal(outcome(createCluster({ nodes: [node('a'), upgraded] }).schedule(incomingPod)), 'b');
+  t.match(outcomeOf(createCluster({ nodes }).schedule(incomingPod)), "2 node(s) didn't match Pod's required features");
+  t.equal(outcomeOf(createCluster({ nodes: [node('a'), upgraded] }).schedule(incomingPod)), 'b');
   t.has(nodeEvents(node('b'), upgraded), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
@@ -29,7 +29,7 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
     const pool = { name: 'b', generation: 1, resourceSliceCount: 1 };
     const listers = {
       resourceClaims: listerOf([
-        { ...baseObject('gpu'), metadata: meta('gpu'), spec: { devices: { requests } } },
+        { ...baseObject('gpu'), metadata: metadataFor('gpu'), spec: { devices: { requests } } },
       ]),
       deviceClasses: listerOf([{ ...baseObject('gpu'), spec: {} }]),
       resourceSlices: listerOf([{ ...baseObject('b'), spec: { driver: 'd', nodeName: 'b', devices, pool } }]),
@@ -37,7 +37,7 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
         { ...baseObject('hot'), spec: { deviceSelector: { device }, taint: { key: 'hot', effect } } },
       ]),
     };
-    return outcome(
+    return outcomeOf(
       createCluster({ nodes, listers }).schedule(
         makePod('p', { resourceClaims: [{ name: 'c', resourceClaimName: 'gpu' }] }),
       ),
@@ -51,12 +51,12 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
 
 t.test('the node with the most storage is preferred, from 1.37 on', async (t) => {
   const volumes = listerOf([
-    volume('small', onHost('a')),
-    volume('large', { capacity: { storage: '9Gi' }, ...onHost('b') }),
+    volume('small', pinnedToNode('a')),
+    volume('large', { capacity: { storage: '9Gi' }, ...pinnedToNode('b') }),
   ]);
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
-  t.equal(outcome(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
-  t.equal(outcome(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)), 'b');
+  t.equal(outcomeOf(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
+  t.equal(outcomeOf(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)), 'b');
 });
 
 t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver', async (t) => {
@@ -67,7 +67,7 @@ t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver',
     csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
     csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
   };
-  t.equal(outcome(createCluster({ nodes, listers }).schedule(podWithPvc)), 'b');
+  t.equal(outcomeOf(createCluster({ nodes, listers }).schedule(podWithPvc)), 'b');
 });
 
 t.test(

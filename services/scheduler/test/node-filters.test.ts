@@ -3,7 +3,7 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, makeContainer, node, outcome, makePod, withRequests } from './support.js';
+import { createCluster, makeContainer, node, outcomeOf, makePod, withRequests } from './support.js';
 
 interface FilterCase {
   readonly title: string;
@@ -495,6 +495,6 @@ for (const { title, incomingPod, nodes, there, want, config } of [...resources, 
       ...(there === undefined ? {} : { pods: there }),
       ...(config === undefined ? {} : { config }),
     };
-    t.equal(outcome(createCluster(shape).schedule(incomingPod)), want);
+    t.equal(outcomeOf(createCluster(shape).schedule(incomingPod)), want);
   });
 }

@@ -3,7 +3,7 @@
 
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterOptions, createCluster, listerOf, node, outcome, makePod, scoresOf, zone } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, node, outcomeOf, makePod, scoresOf, zone } from './support.js';
 
 const nodes = [
   node('a1', { labels: { [zone]: 'a' } }),
@@ -186,7 +186,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
 ];
 
 for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
+  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
 }
 
 const weighted = (weight: number, app: string) => [{ weight, podAffinityTerm: term(app) }];

@@ -7,7 +7,7 @@ import {
   createCluster,
   pluginConfigText,
   listerOf,
-  near,
+  withAffinity,
   node,
   type PodOptions,
   makePod,
@@ -22,7 +22,7 @@ import { boundPvc, nodes, podWithPvcs, user, volume } from './volume-objects.js'
 const webLabels = { labels: { app: 'web' } };
 const wholeNodeRequests = withRequests('4');
 const highPriorityPod = (shape: PodOptions = wholeNodeRequests) => makePod('high', { priority: 100, ...shape });
-const onlyASchedulable = [
+const nodesWithBCordoned = [
   node('a', { labels: { [zone]: 'a' } }),
   node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
 ];
@@ -44,18 +44,18 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
     ['anti-affinity', webLabels, withAntiAffinity(termFor('web')), 'x'],
     ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), webLabels, 'x'],
     ['spreading', webLabels, withZoneSpread(), 'x'],
-    ['affinity to the victim', { ...webLabels, ...wholeNodeRequests }, { ...wholeNodeRequests, ...near(termFor('web')) }, ''],
+    ['affinity to the victim', { ...webLabels, ...wholeNodeRequests }, { ...wholeNodeRequests, ...withAffinity(termFor('web')) }, ''],
     [
       'affinity to its own group',
       { ...webLabels, ...wholeNodeRequests },
-      { ...webLabels, ...wholeNodeRequests, ...near(termFor('web')) },
+      { ...webLabels, ...wholeNodeRequests, ...withAffinity(termFor('web')) },
       'x',
     ],
   ];
   for (const [title, placed, preemptor, victims] of cases)
     t.equal(
       await victimsOf(
-        { nodes: onlyASchedulable, pods: [makePod('x', { on: 'a', ...placed }), ...bystanders] },
+        { nodes: nodesWithBCordoned, pods: [makePod('x', { on: 'a', ...placed }), ...bystanders] },
         highPriorityPod(preemptor),
       ),
       victims,
@@ -122,7 +122,7 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
     ];
     t.equal(
       await victimsOf(
-        { nodes: onlyASchedulable, pods },
+        { nodes: nodesWithBCordoned, pods },
         { ...highPriorityPod(), status: { nominatedNodeName: shape.on ?? 'a' } },
       ),
       victims,
@@ -131,13 +131,13 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
 });
 
 t.test('preemption gates the preemptor during deletions and clears lower-priority nominations', async (t) => {
-  for (const [isDue, deletionFails, expectedCalls] of [
+  for (const [isRetryRequested, deletionFails, expectedCalls] of [
     [false, false, []],
     [true, false, ['activate']],
     [true, true, ['retry']],
   ] as const) {
     const { schedule, handle, nominator, profile } = createCluster({
-      nodes: onlyASchedulable,
+      nodes: nodesWithBCordoned,
       pods: [makePod('x', { on: 'a', ...wholeNodeRequests })],
     });
     const calls: string[] = [];
@@ -145,12 +145,12 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
     handle.actions.clearNomination = async ({ key }) => void calls.push(key);
     if (deletionFails) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
     for (const priority of [99, 100]) nominator.set(createPodInfo(makePod(`p${priority}`, { priority })), 'a');
-    const isHeld = () =>
+    const isGated = () =>
       profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(highPriorityPod())));
     schedule(highPriorityPod());
-    if (isDue) t.ok(isHeld());
+    if (isRetryRequested) t.ok(isGated());
     await settled();
-    t.strictSame([calls, isHeld()], [['default/p99', ...expectedCalls], false]);
+    t.strictSame([calls, isGated()], [['default/p99', ...expectedCalls], false]);
   }
 });
 
@@ -163,5 +163,5 @@ t.test('victims are chosen by priority first, then by age', async (t) => {
       ...withRequests('2'),
     }),
   );
-  t.equal(await victimsOf({ nodes: onlyASchedulable, pods }, highPriorityPod(withRequests('2'))), 'p1');
+  t.equal(await victimsOf({ nodes: nodesWithBCordoned, pods }, highPriorityPod(withRequests('2'))), 'p1');
 });

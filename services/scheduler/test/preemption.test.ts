@@ -23,7 +23,7 @@ const makeBudget = (
 const withBudgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
 const [nodeA, nodeB] = [node('a'), node('b')];
 const noNodesMessage = (count: number, reason: string) => `0/${count} nodes are available: ${count} ${reason}.`;
-const notHelpful = (count: number) =>
+const notHelpfulSuffix = (count: number) =>
   ` no new claims to deallocate, preemption: ${noNodesMessage(count, 'Preemption is not helpful for scheduling')}`;
 
 interface Case extends Partial<ClusterOptions> {
@@ -33,7 +33,7 @@ interface Case extends Partial<ClusterOptions> {
   readonly preemptor?: Pod;
   readonly expectedNode?: string;
   readonly victims?: readonly string[];
-  readonly message?: string;
+  readonly expectedMessage?: string;
 }
 
 const cases: readonly Case[] = [
@@ -43,7 +43,7 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a')],
     expectedNode: 'a',
     victims: ['x'],
-    message: noNodesMessage(1, 'Insufficient cpu'),
+    expectedMessage: noNodesMessage(1, 'Insufficient cpu'),
   },
   {
     title: 'only as many as needed, the least important',
@@ -75,26 +75,26 @@ const cases: readonly Case[] = [
     title: 'pods with the same priority stay',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { priority: 100 })],
-    message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'No preemption victims found for incoming pod')}`,
+    expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'No preemption victims found for incoming pod')}`,
   },
   {
     title: 'a node that is too small for the pod in any case',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a')],
     preemptor: highPriorityPod({ ...withRequests('5') }),
-    message: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpful(1)}`,
+    expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpfulSuffix(1)}`,
   },
   {
     title: 'a taint is not helped by preemption',
     nodes: [node('a', { taints: [{ key: 'k', effect: 'NoSchedule' }] })],
     pods: [lowPriorityPod('x', 'a')],
-    message: `${noNodesMessage(1, 'node(s) had untolerated taint(s)')}${notHelpful(1)}`,
+    expectedMessage: `${noNodesMessage(1, 'node(s) had untolerated taint(s)')}${notHelpfulSuffix(1)}`,
   },
   {
     title: 'reasons of several nodes',
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [lowPriorityPod('x', 'a', { priority: 100 })],
-    message:
+    expectedMessage:
       '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. no new claims to deallocate, preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.',
   },
   {
@@ -104,14 +104,14 @@ const cases: readonly Case[] = [
       lowPriorityPod('x', 'a', { ...withRequests('1') }),
       lowPriorityPod('y', 'a', { priority: 100, ...withRequests('3') }),
     ],
-    message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'Insufficient cpu')}`,
+    expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'Insufficient cpu')}`,
   },
   {
     title: 'preemptionPolicy Never',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a')],
     preemptor: highPriorityPod({ preemptionPolicy: 'Never' }),
-    message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
+    expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
     title: 'the node without a violated budget',
@@ -252,7 +252,7 @@ for (const {
   preemptor = highPriorityPod(),
   expectedNode: expectedNode,
   victims = [],
-  message,
+  expectedMessage,
   ...shape
 } of cases) {
   t.test(title, async (t) => {
@@ -266,7 +266,7 @@ for (const {
       testCluster.preempted.sort(),
       victims.map((name) => `${name} for high on ${expectedNode}`).sort(),
     );
-    if (message !== undefined) t.equal(decision.message, message);
+    if (expectedMessage !== undefined) t.equal(decision.message, expectedMessage);
   });
 }
 

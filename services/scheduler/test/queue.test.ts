@@ -192,7 +192,7 @@ const webAntiAffinity = {
     },
   },
 };
-const nearWeb = {
+const webAffinity = {
   affinity: {
     podAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: [
@@ -303,14 +303,14 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', nearWeb),
+      pendingPod: makePod('p', webAffinity),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
       title: 'a pod that matches the affinity is added',
       requeues: true,
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', nearWeb),
+      pendingPod: makePod('p', webAffinity),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod('other') } },
       title: 'a pod of another namespace is added',
       requeues: false,

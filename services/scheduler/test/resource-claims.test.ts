@@ -5,8 +5,8 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { createCluster, feasibleNodes, listerOf, node, outcome, makePod } from './support.js';
-import { meta, onHost } from './volume-objects.js';
+import { createCluster, feasibleNodes, listerOf, node, outcomeOf, makePod } from './support.js';
+import { metadataFor, pinnedToNode } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
 const makeClaim = (
@@ -16,12 +16,12 @@ const makeClaim = (
   deviceClassName = 'gpu',
 ): ResourceClaim => ({
   ...baseObject('ResourceClaim'),
-  metadata: { resourceVersion: '1', ...meta(name), ...metadata },
+  metadata: { resourceVersion: '1', ...metadataFor(name), ...metadata },
   spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName } }] } },
   status,
 });
 const allocatedOn = (name: string, ...users: string[]) => ({
-  allocation: { nodeSelector: onHost(name).nodeAffinity.required },
+  allocation: { nodeSelector: pinnedToNode(name).nodeAffinity.required },
   reservedFor: users.map((user) => ({ resource: 'pods', name: user, uid: `uid-default-${user}` })),
 });
 const podWithClaims = (...names: string[]) =>
@@ -98,7 +98,7 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     [podWithGeneratedClaim('foreign'), /pod is not owner/, false],
     [podWithGeneratedClaim('loose'), /pod is not owner/, false],
   ] as const) {
-    t.match(outcome(schedule(incomingPod)), expected);
+    t.match(outcomeOf(schedule(incomingPod)), expected);
     t.equal(plugin?.preEnqueue?.(createPodInfo(incomingPod)) === undefined, isQueued);
   }
 });
@@ -107,7 +107,7 @@ t.test('a reserved device is unavailable to other pods until its binding fails',
   const testCluster = clusterWithClaims(makeClaim('x'), makeClaim('y'));
   const { bind, undo } = testCluster.reserve(podWithClaims('x'));
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
-  t.match(outcome(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
+  t.match(outcomeOf(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
   testCluster.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
   t.match(await bind(), { code: 'error', reasons: ['no'] });
   undo();

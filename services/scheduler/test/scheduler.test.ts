@@ -18,9 +18,9 @@ async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kub
   const world = { ...simulation.world('scheduler-0'), kubernetesVersion };
   const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
   const metrics = new Metrics();
-  const kept: unknown[] = [];
+  const journalEntries: unknown[] = [];
   const scheduler = new Scheduler({
-    journal: { ...journal, isKept: true, addLazy: (_lane, line) => kept.push(JSON.parse(line())) },
+    journal: { ...journal, isEnabled: true, addLazy: (_lane, line) => journalEntries.push(JSON.parse(line())) },
     world,
     log,
     client: new Client(api),
@@ -34,25 +34,25 @@ async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kub
     await simulation.run({ untilMs: nowMs });
   };
   scheduler.start();
-  const leading = scheduler.lead(stop.signal);
+  const leaderLoop = scheduler.lead(stop.signal);
   await advance(100);
   t.teardown(async () => {
     stop.abort();
     scheduler.stop();
     await advance(100);
-    await leading;
+    await leaderLoop;
   });
-  const on = (name: string) => (api.get('pods', `default/${name}`) as Pod | undefined)?.spec?.nodeName;
+  const nodeOf = (name: string) => (api.get('pods', `default/${name}`) as Pod | undefined)?.spec?.nodeName;
   const scheduledCondition = (name: string) =>
     (api.get('pods', `default/${name}`) as Pod | undefined)?.status?.conditions?.find(
       ({ type }) => type === 'PodScheduled',
     );
   const put = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, advance: advance, on, scheduledCondition, put, metrics, kept };
+  return { api, scheduler, advance: advance, nodeOf, scheduledCondition, put, metrics, journalEntries };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
-  const { api, advance, on: nodeOf, put } = await setUp(t);
+  const { api, advance, nodeOf: nodeOf, put } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   for (const name of ['p', 'q']) put(makePod(name, withRequests('1', '1Gi')));
   await advance(1_000);
@@ -66,7 +66,7 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, advance: advance, on, scheduledCondition, put } = await setUp(t);
+    const { api, advance: advance, nodeOf, scheduledCondition, put } = await setUp(t);
     put(makePod('p', withRequests('2')));
     await advance(500);
     t.match(scheduledCondition('p'), {
@@ -82,26 +82,26 @@ t.test(
     t.match(api.events.at(-1), { reason: 'FailedScheduling', message });
     api.put('nodes', node('large'));
     await advance(5_000);
-    t.equal(on('p'), 'large');
+    t.equal(nodeOf('p'), 'large');
   },
 );
 
 t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
-  const { api, advance, on, put } = await setUp(t);
+  const { api, advance, nodeOf, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
   for (const name of podNames) put(makePod(name, withRequests('1')));
   await advance(2_000);
   const used = new Map<string, number>();
   for (const name of podNames) {
-    const nodeName = on(name);
+    const nodeName = nodeOf(name);
     if (nodeName !== undefined) used.set(nodeName, (used.get(nodeName) ?? 0) + 1);
   }
   t.strictSame([...used.values()], [4, 4, 4]);
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, advance: advance, on: nodeOf, scheduledCondition, put } = await setUp(t);
+  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.refuse = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
   put(makePod('p', withRequests('4')));
@@ -114,14 +114,14 @@ t.test('a refused binding releases the reserved resources, and is tried again', 
 });
 
 t.test('pods whose volumes are never provisioned do not delay others, and can be deleted', async (t) => {
-  const { api, advance: advance, on, put, metrics } = await setUp(t);
+  const { api, advance: advance, nodeOf, put, metrics } = await setUp(t);
   api.put('nodes', node('a', { cpu: '100' }));
-  const late = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
+  const delayedBinding = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
   api.put('storageclasses', {
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
     metadata: { name: 'late' },
-    ...late,
+    ...delayedBinding,
   });
   const podNames = Array.from({ length: 70 }, (_, index) => `db-${index}`);
   for (const claimName of podNames) {
@@ -134,7 +134,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
   await advance(2_000);
   put(makePod('web', withRequests('20')));
   await advance(2_000);
-  t.equal(on('web'), 'a');
+  t.equal(nodeOf('web'), 'a');
   for (const name of podNames) api.remove('pods', `default/${name}`);
   await advance(1_000);
   const failedAttempts = 'scheduler_schedule_attempts_total{result="error",profile="default-scheduler"} 70';
@@ -143,7 +143,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
-  const { api, advance: advance, on: nodeOf, put } = await setUp(t);
+  const { api, advance: advance, nodeOf: nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('x', { on: 'a', ...withRequests('4') }));
   put(makePod('p', withRequests('4')));
@@ -155,19 +155,19 @@ t.test('a deleted pod frees its resources', async (t) => {
 });
 
 t.test('a terminated pod frees its resources', async (t) => {
-  const { api, advance: advance, on, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
-  const job = makePod('x', { on: 'a', ...withRequests('4') });
-  put(job);
+  const jobPod = makePod('x', { on: 'a', ...withRequests('4') });
+  put(jobPod);
   put(makePod('p', withRequests('4')));
   await advance(500);
-  put({ ...job, status: { phase: 'Succeeded' } });
+  put({ ...jobPod, status: { phase: 'Succeeded' } });
   await advance(2_000);
-  t.equal(on('p'), 'a');
+  t.equal(nodeOf('p'), 'a');
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, advance: advance, on, scheduledCondition, put, scheduler } = await setUp(t);
+  const { api, advance: advance, nodeOf, scheduledCondition, put, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('p', { schedulingGates: [{ name: 'g' }] }));
   await advance(1_000);
@@ -175,11 +175,11 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
   put(makePod('p'));
   await advance(1_000);
-  t.equal(on('p'), 'a');
+  t.equal(nodeOf('p'), 'a');
 });
 
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
-  const { api, advance: advance, on, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
   await advance(100);
@@ -190,11 +190,11 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
     api.events.find(({ reason }) => reason === 'Preempted'),
     { name: 'low', message: 'Preempted by pod uid-default-high on node a' },
   );
-  t.equal(on('high'), 'a', 'the pod is scheduled without a backoff');
+  t.equal(nodeOf('high'), 'a', 'the pod is scheduled without a backoff');
 });
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
-  const { api, advance: advance, on, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('low', { on: 'a', ...withRequests('4') }));
   await advance(100);
@@ -204,11 +204,11 @@ t.test('a preemption that failed is repeated after a backoff', async (t) => {
   t.equal(api.writeCount('DELETE pods'), 1);
   api.refuse = undefined;
   await advance(1_000);
-  t.equal(on('high'), 'a');
+  t.equal(nodeOf('high'), 'a');
 });
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
-  const { api, advance: advance, on, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, put } = await setUp(t);
   const putDraObject = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
@@ -228,7 +228,7 @@ t.test('pods that arrive together get different devices, also after a failed wri
   api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
   for (const name of podNames) put(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
   await advance(5_000);
-  t.strictSame(podNames.map(on), [undefined, 'a', 'a']);
+  t.strictSame(podNames.map(nodeOf), [undefined, 'a', 'a']);
   t.strictSame(
     JSON.stringify(api.list('resourceclaims'))
       .match(/(?<="device":")\w/g)
@@ -243,7 +243,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
-  const { api, advance: advance, on: nodeOf, put } = await setUp(t, config);
+  const { api, advance: advance, nodeOf: nodeOf, put } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   put(makePod('x', { on: 'a', ...withRequests('1') }));
   put(makePod('spread', withRequests('1')));
@@ -284,7 +284,7 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
-  const { api, advance: advance, put, on: nodeOf, kept } = await setUp(t);
+  const { api, advance: advance, put, nodeOf: nodeOf, journalEntries } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
   await advance(100);
   put(makePod('p', withRequests('1')));
@@ -292,7 +292,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
   const { uid, annotations } = api.get('pods', 'default/p')?.metadata ?? {};
   t.equal(annotations, undefined);
   const scores = { length: 5, 0: { node: nodeOf('p') } };
-  t.match(kept, [{ uid, decision: { node: nodeOf('p'), refused: [{ nodes: ['c'] }], scores } }]);
+  t.match(journalEntries, [{ uid, decision: { node: nodeOf('p'), refused: [{ nodes: ['c'] }], scores } }]);
 });
 
 t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
@@ -339,7 +339,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
 t.test(
   'metrics have the names of kube-scheduler: attempts by result, waiting pods, preemptions',
   async (t) => {
-    const { api, advance: advance, on, put, metrics } = await setUp(t);
+    const { api, advance: advance, nodeOf, put, metrics } = await setUp(t);
     api.put('nodes', node('a'));
     put(makePod('p', withRequests('4')));
     await advance(1_000);
@@ -364,14 +364,14 @@ t.test(
     t.equal(metricValue('scheduler_preemption_attempts_total'), 0);
     put(makePod('important', { ...withRequests('4'), priority: 1_000 }));
     await advance(5_000);
-    t.equal(on('important'), 'a');
+    t.equal(nodeOf('important'), 'a');
     t.equal(metricValue('scheduler_preemption_attempts_total'), 1);
     t.equal(metricValue('scheduler_preemption_victims_sum'), 1);
   },
 );
 
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
-  const { api, advance: advance, on: nodeOf, scheduledCondition, put } = await setUp(t);
+  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
@@ -394,7 +394,7 @@ t.test('a pod waits for an allocated ResourceClaim, then binds to the node of it
 t.test('a pod that waits for its volume is nominated to its node, until the binding fails', async (t) => {
   const api = new MemoryApi();
   const { advance: advance } = await setUp(t, defaultConfig, api, newestVersion);
-  const nominated = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
+  const nominatedNode = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));
   api.put('persistentvolumeclaims', makePvc('data'));
@@ -403,13 +403,13 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   await advance(100);
   api.put('pods', makePod('db', { volumes, containers }));
   await advance(1_000);
-  t.equal(nominated(), 'a');
+  t.equal(nominatedNode(), 'a');
   api.put('pods', makePod('web', { containers }));
   await advance(1_000);
   t.equal(api.writeCount('POST pods/binding'), 1, 'the nominated pod counts once');
   api.refuse = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
   api.put('persistentvolumeclaims', makePvc('data'));
   await advance(10_000);
-  t.equal(nominated(), undefined);
+  t.equal(nominatedNode(), undefined);
   t.ok(api.writeCount('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');
 });

@@ -29,7 +29,7 @@ const preferredTerm = (weight: number, key: string) => ({
 const podPreferring = (...terms: ReturnType<typeof preferredTerm>[]) =>
   makePod('p', { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } } });
 const softTaints = (...keys: string[]) => keys.map((key) => ({ key, effect: 'PreferNoSchedule' }));
-const image = (sizeMi: number, name = 'web:latest') => ({
+const withImage = (sizeMi: number, name = 'web:latest') => ({
   images: [{ names: [name], sizeBytes: sizeMi * 1024 * 1024 }],
 });
 
@@ -172,28 +172,28 @@ const cases: readonly Case[] = [
     title: 'images that are there, damped by how few nodes have them',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
-    nodes: [node('a', image(512)), node('b')],
+    nodes: [node('a', withImage(512)), node('b')],
     want: { a: 23, b: 0 },
   },
   {
     title: 'an image that every node has',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
-    nodes: [node('a', image(1000)), node('b', image(1000))],
+    nodes: [node('a', withImage(1000)), node('b', withImage(1000))],
     want: { a: 100, b: 100 },
   },
   {
     title: 'small images do not matter',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
-    nodes: [node('a', image(20)), node('b', image(20))],
+    nodes: [node('a', withImage(20)), node('b', withImage(20))],
     want: { a: 0, b: 0 },
   },
   {
     title: 'an image that no node has',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
-    nodes: [node('a', image(500, 'other:1')), node('b')],
+    nodes: [node('a', withImage(500, 'other:1')), node('b')],
     want: undefined,
   },
 ];

@@ -13,7 +13,7 @@ import {
   withZoneSpread,
   zone,
 } from './support.js';
-import { meta, nodes } from './volume-objects.js';
+import { metadataFor, nodes } from './volume-objects.js';
 
 t.test('pods that differ only in their node inclusion policies do not share cached counts', async (t) => {
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
@@ -41,7 +41,7 @@ t.test("default constraints count the pods that match the pod's Services and its
     makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
-    listerOf([{ apiVersion: 'v1', kind, metadata: meta('web'), spec }]);
+    listerOf([{ apiVersion: 'v1', kind, metadata: metadataFor('web'), spec }]);
   for (const [apiVersion, kind, selector, expected] of [
     ['apps/v1', 'ReplicaSet', undefined, 'a'],
     ['apps/v1', 'ReplicaSet', tier, 'b'],

@@ -195,7 +195,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
 /**
  * Returns the chosen node's name, or the failure message without the suffix that postFilter plugins append.
  */
-export function outcome(decision: Decision): string {
+export function outcomeOf(decision: Decision): string {
   if (decision.kind === 'fits') return decision.node.name;
   return decision.message.replace(/(?<=\.) (not found|([a-z ]+, )?preemption: .*)$/, '');
 }
@@ -235,7 +235,7 @@ export const termFor = (app: string, topologyKey = zone) => ({
   labelSelector: { matchLabels: { app } },
 });
 type Term = ReturnType<typeof termFor>;
-export const near = (...terms: Term[]) => ({
+export const withAffinity = (...terms: Term[]) => ({
   affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
 });
 export const withAntiAffinity = (...terms: Term[]) => ({

@@ -8,7 +8,7 @@ import {
   hostnameLabel,
   listerOf,
   node,
-  outcome,
+  outcomeOf,
   makePod,
   scoresOf,
   zone,
@@ -182,7 +182,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
 ];
 
 for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
+  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
 }
 
 const soft = (overrides: Partial<TopologySpreadConstraint> = {}) =>

@@ -8,9 +8,9 @@ import { createCluster, listerOf, makePod } from './support.js';
 import {
   boundPvc,
   makePvc,
-  meta,
+  metadataFor,
   nodes,
-  onHost,
+  pinnedToNode,
   podWithPvcs,
   storageClasses,
   volume,
@@ -19,7 +19,7 @@ import {
 const dynamicPvc = makePvc('data', { storageClassName: 'made' });
 const pvcWithSelectedNode = {
   ...dynamicPvc,
-  metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...meta('data') },
+  metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...metadataFor('data') },
 };
 
 /**
@@ -28,7 +28,7 @@ const pvcWithSelectedNode = {
  */
 function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
   const incomingPod = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
-  const state = { claims, pods: [incomingPod], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };
+  const state = { claims, pods: [incomingPod], nodes: [...nodes], nowMs: 0, onPoll: () => {} };
   const writes: string[] = [];
   const { handle, cache } = createCluster({
     nodes: state.nodes,
@@ -47,7 +47,7 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
   const sleep = async (delayMs: number) => {
     state.nowMs += delayMs;
     if (state.nowMs > 10_000) throw new Error('the binding does not time out');
-    state.meanwhile();
+    state.onPoll();
   };
   const plugin = volumeBinding({ bindTimeoutSeconds: 2 }, { ...handle, sleep, now: () => state.nowMs });
   const info = createPodInfo(incomingPod);
@@ -100,9 +100,9 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
   for (const [change, expected] of cases) {
     const { state, writes, bind } = reserveNodeA(
       [pvcWithSelectedNode],
-      [volume('near', onHost('a')), volume('far', onHost('b'))],
+      [volume('near', pinnedToNode('a')), volume('far', pinnedToNode('b'))],
     );
-    state.meanwhile = () => change(state);
+    state.onPoll = () => change(state);
     t.match(await bind(), expected);
     t.strictSame([state.nowMs, writes], [250, []]);
   }

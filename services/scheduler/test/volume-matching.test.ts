@@ -3,15 +3,15 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, feasibleNodes, listerOf, node, outcome, makePod, zone } from './support.js';
+import { createCluster, feasibleNodes, listerOf, node, outcomeOf, makePod, zone } from './support.js';
 import {
   boundPvc,
   makePvc,
   csiSource,
   csiNode,
-  meta,
+  metadataFor,
   nodes,
-  onHost,
+  pinnedToNode,
   podWithPvcs,
   storageClass,
   storageClasses,
@@ -40,13 +40,13 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
     ['with other attributes', [fastVolume({ volumeAttributesClassName: 'gold' })], ''],
     ['released', [{ ...fastVolume(), status: { phase: 'Released' } }], ''],
     ['being deleted', [{ ...fastVolume(), metadata: { deletionTimestamp: 'now', ...fastVolume().metadata } }], ''],
-    ['for this claim', [fastVolume({ claimRef: meta('data') })], 'ab'],
-    ['for its name', [fastVolume({ claimRef: { ...meta('data'), uid: '' } })], 'ab'],
-    ['for an earlier claim', [fastVolume({ claimRef: { ...meta('data'), uid: 'old' } })], ''],
+    ['for this claim', [fastVolume({ claimRef: metadataFor('data') })], 'ab'],
+    ['for its name', [fastVolume({ claimRef: { ...metadataFor('data'), uid: '' } })], 'ab'],
+    ['for an earlier claim', [fastVolume({ claimRef: { ...metadataFor('data'), uid: 'old' } })], ''],
     ['for another namespace', [fastVolume({ claimRef: { name: 'data', namespace: 'other' } })], ''],
     [
       'for this claim, beside a free one',
-      [fastVolume(), volume('own', { claimRef: meta('data'), ...onHost('b') })],
+      [fastVolume(), volume('own', { claimRef: metadataFor('data'), ...pinnedToNode('b') })],
       'b',
     ],
   ];
@@ -57,7 +57,7 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
 });
 
 t.test('a PVC that names a volume counts as bound only once the binding is marked complete', async (t) => {
-  const metadata = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' }, ...meta('done') };
+  const metadata = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' }, ...metadataFor('done') };
   const claims = [
     makePvc('late'),
     makePvc('begun', { volumeName: 'v' }),
@@ -66,12 +66,12 @@ t.test('a PVC that names a volume counts as bound only once the binding is marke
   const listers = {
     storageClasses,
     claims: listerOf(claims),
-    volumes: listerOf([volume('v', { storageClassName: 'x', ...onHost('b') })]),
+    volumes: listerOf([volume('v', { storageClassName: 'x', ...pinnedToNode('b') })]),
   };
   const { schedule } = createCluster({ nodes, listers });
-  t.equal(outcome(schedule(podWithPvcs('done'))), 'b');
-  t.match(outcome(schedule(podWithPvcs('late', 'begun'))), /unbound immediate/);
-  t.match(outcome(schedule(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
+  t.equal(outcomeOf(schedule(podWithPvcs('done'))), 'b');
+  t.match(outcomeOf(schedule(podWithPvcs('late', 'begun'))), /unbound immediate/);
+  t.match(outcomeOf(schedule(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
 });
 
 t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t) => {
@@ -82,7 +82,7 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
   ] as const) {
     const metadata = {
       ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid, controller }],
-      ...meta('p-v'),
+      ...metadataFor('p-v'),
     };
     const listers = {
       storageClasses,
@@ -150,13 +150,13 @@ t.test("a node's limit counts attached volumes, and those that will be provision
 });
 
 t.test('pods on a node share a disk only if both are read-only, and never share an EBS volume', async (t) => {
-  const kinds: [(name: string, readOnly: boolean) => Volume, readers: string][] = [
+  const diskKinds: [(name: string, readOnly: boolean) => Volume, readers: string][] = [
     [(name, readOnly) => ({ name, gcePersistentDisk: { pdName: name, readOnly } }), 'ab'],
     [(name, readOnly) => ({ name, iscsi: { iqn: name, lun: 0, targetPortal: 't', readOnly } }), 'ab'],
     [(name, readOnly) => ({ name, rbd: { image: name, monitors: ['m'], readOnly } }), 'ab'],
     [(name, readOnly) => ({ name, awsElasticBlockStore: { volumeID: name, readOnly } }), 'b'],
   ];
-  for (const [makeDisk, readers] of kinds) {
+  for (const [makeDisk, readers] of diskKinds) {
     const pods = [
       user('idle', 'a'),
       makePod('x', { on: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),

@@ -3,7 +3,7 @@
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
 import { listerOf, node, makePod, zone } from './support.js';
 
-export const meta = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
+export const metadataFor = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
 export const makePvc = (
   name: string,
   overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
@@ -11,7 +11,7 @@ export const makePvc = (
 ): PersistentVolumeClaim => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
-  metadata: meta(name),
+  metadata: metadataFor(name),
   spec: {
     accessModes: ['ReadWriteOnce'],
     storageClassName: 'late',
@@ -36,7 +36,7 @@ export const volume = (
   spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'late', ...overrides },
   status: { phase: 'Available' },
 });
-export const onHost = (name: string) => ({
+export const pinnedToNode = (name: string) => ({
   nodeAffinity: {
     required: {
       nodeSelectorTerms: [
@@ -76,7 +76,7 @@ export const podWithPvcs = (...pvcNames: string[]) =>
   });
 export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod => ({
   ...podWithPvcs(...pvcNames),
-  metadata: meta(name),
+  metadata: metadataFor(name),
   spec: { ...podWithPvcs(...pvcNames).spec, containers: [], nodeName },
 });
 export const noNodesMessage = (reason: string, prefix = '0/2 nodes are available:') => `${prefix} ${reason}.`;

@@ -4,16 +4,16 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, createCluster, listerOf, outcome, makePod, zone } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, outcomeOf, makePod, zone } from './support.js';
 import {
   boundPvc,
   makePvc,
   csiSource,
   csiNode,
-  meta,
+  metadataFor,
   nodes,
   noNodesMessage,
-  onHost,
+  pinnedToNode,
   podWithPvcs,
   storageClasses,
   user,
@@ -51,7 +51,7 @@ const cases: readonly Case[] = [
   {
     title: 'a claim that is being deleted',
     incomingPod: podWithPvcs('data'),
-    claims: [makePvc('data', {}, { metadata: { ...meta('data'), deletionTimestamp: 'now' } })],
+    claims: [makePvc('data', {}, { metadata: { ...metadataFor('data'), deletionTimestamp: 'now' } })],
     want: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
@@ -70,14 +70,14 @@ const cases: readonly Case[] = [
     title: 'a bound volume determines the node',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', onHost('b'))],
+    volumes: [volume('v', pinnedToNode('b'))],
     want: 'b',
   },
   {
     title: 'a bound volume that no node reaches',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', onHost('x'))],
+    volumes: [volume('v', pinnedToNode('x'))],
     want: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
@@ -90,7 +90,7 @@ const cases: readonly Case[] = [
     title: 'WaitForFirstConsumer: the node with a volume',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    volumes: [volume('v', onHost('b'))],
+    volumes: [volume('v', pinnedToNode('b'))],
     want: 'b',
   },
   {
@@ -131,14 +131,14 @@ const cases: readonly Case[] = [
     title: 'a volume that names the claim',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    volumes: [volume('v', { ...onHost('b'), claimRef: { name: 'data', namespace: 'default' } })],
+    volumes: [volume('v', { ...pinnedToNode('b'), claimRef: { name: 'data', namespace: 'default' } })],
     want: 'b',
   },
   {
     title: 'two claims want two volumes',
     incomingPod: podWithPvcs('x', 'y'),
     claims: [makePvc('x'), makePvc('y')],
-    volumes: [volume('v1', onHost('a')), volume('v2', onHost('b')), volume('v3', onHost('b'))],
+    volumes: [volume('v1', pinnedToNode('a')), volume('v2', pinnedToNode('b')), volume('v3', pinnedToNode('b'))],
     want: 'b',
   },
   {
@@ -160,7 +160,7 @@ const cases: readonly Case[] = [
       makePvc(
         'data',
         { storageClassName: 'made' },
-        { metadata: { ...meta('data'), annotations: { 'volume.kubernetes.io/selected-node': 'b' } } },
+        { metadata: { ...metadataFor('data'), annotations: { 'volume.kubernetes.io/selected-node': 'b' } } },
       ),
     ],
     want: 'b',
@@ -200,7 +200,7 @@ const cases: readonly Case[] = [
     title: 'ReadWriteOnce may be shared',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', onHost('a'))],
+    volumes: [volume('v', pinnedToNode('a'))],
     pods: [user('x', 'a', 'data')],
     want: 'a',
   },
@@ -248,7 +248,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-const listers = ({
+const makeListers = ({
   claims = [],
   volumes = [],
   csiNodes = [],
@@ -261,24 +261,24 @@ const listers = ({
 
 for (const { title, incomingPod, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
   t.test(title, async (t) => {
-    const testCluster = createCluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
-    t.equal(outcome(testCluster.schedule(incomingPod)), want);
+    const testCluster = createCluster({ nodes, ...shape, listers: makeListers({ claims, volumes, csiNodes }) });
+    t.equal(outcomeOf(testCluster.schedule(incomingPod)), want);
   });
 }
 
 t.test('a volume that is reserved for one pod is not used for the next one', async (t) => {
   const testCluster = createCluster({
     nodes,
-    listers: listers({ claims: [makePvc('x'), makePvc('y')], volumes: [volume('v', onHost('b'))] }),
+    listers: makeListers({ claims: [makePvc('x'), makePvc('y')], volumes: [volume('v', pinnedToNode('b'))] }),
   });
   const [plugin] = testCluster.profile.plugins.reserve;
   const info = createPodInfo(podWithPvcs('x'));
   const nodeInfo = testCluster.snapshot.node('b') ?? testCluster.cache.node('b');
   if (nodeInfo === undefined) throw new Error('no node b');
   t.equal(plugin?.reserve?.(info, nodeInfo), undefined);
-  t.match(outcome(testCluster.schedule(podWithPvcs('y'))), /didn't find available persistent volumes/);
+  t.match(outcomeOf(testCluster.schedule(podWithPvcs('y'))), /didn't find available persistent volumes/);
   plugin?.unreserve?.(info, 'b');
-  t.equal(outcome(testCluster.schedule(podWithPvcs('y'))), 'b');
+  t.equal(outcomeOf(testCluster.schedule(podWithPvcs('y'))), 'b');
 });
 
 t.test('a pod is bound after its PVCs', async (t) => {
@@ -286,7 +286,7 @@ t.test('a pod is bound after its PVCs', async (t) => {
   const selections: string[] = [];
   const testCluster = createCluster({
     nodes,
-    listers: { ...listers({ claims: [dataPvc] }), pods: listerOf([podWithPvcs('data')]) },
+    listers: { ...makeListers({ claims: [dataPvc] }), pods: listerOf([podWithPvcs('data')]) },
     actions: {
       selectNode: async (selected, name) => {
         selections.push(`${selected.metadata.name} on ${name}`);

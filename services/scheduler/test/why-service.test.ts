@@ -24,9 +24,9 @@ const makeDecision = (podKey: string): DecisionRecord => ({
   refused: [],
   scores: [],
 });
-const serviceOf = (leads: boolean) =>
+const serviceOf = (isLeader: boolean) =>
   whyService({
-    leads,
+    isLeader,
     synced: true,
     decisions: (podKey) => [makeDecision(podKey)],
     findPod: (podKey) => (podKey === 'default/p' ? makePod('p', { on: 'a' }) : undefined),
@@ -42,8 +42,8 @@ const context = {
   trace: undefined,
   signal: new AbortController().signal,
 };
-const query = async (method: string, head: unknown, leads = true) =>
-  (await serviceOf(leads).unary?.[method]?.({ head, payload: noBytes }, context))?.head;
+const query = async (method: string, head: unknown, isLeader = true) =>
+  (await serviceOf(isLeader).unary?.[method]?.({ head, payload: noBytes }, context))?.head;
 
 t.test('operators have access, components and users do not', async (t) => {
   const { authorize } = serviceOf(true);

@@ -1,5 +1,5 @@
 import type { StoreBug } from '../planted/bugs.js';
-import { importWith } from '../planted/load.adapter.js';
+import { importWithBug } from '../planted/load.adapter.js';
 import { type Exploration, explore } from './explore.js';
 import type { Bounds } from './group.js';
 
@@ -25,7 +25,7 @@ export async function runExplore(options: {
   readonly progress: (line: string) => void;
 }): Promise<boolean> {
   const { statesMax, plantedBug, json, print, progress } = options;
-  const core = await importWith('@kubelab/etcd-raft/core', plantedBug);
+  const core = await importWithBug('@kubelab/etcd-raft/core', plantedBug);
   for (const bounds of defaultBounds) {
     const result = explore(bounds, {
       statesMax,

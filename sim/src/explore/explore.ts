@@ -39,15 +39,15 @@ interface SearchNode {
 export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   const { statesMax, progress } = options;
   const visited = new Set<string>([stateHashOf(new RaftGroup(bounds, options))]);
-  let level: SearchNode[] = [{ parent: undefined, action: undefined }];
+  let frontier: SearchNode[] = [{ parent: undefined, action: undefined }];
   let transitions = 0;
   let depth = 0;
   const result = (violation: Exploration['violation'], complete: boolean) => {
     return { states: visited.size, transitions, depth, complete, violation };
   };
-  while (level.length > 0) {
+  while (frontier.length > 0) {
     const nextFrontier: SearchNode[] = [];
-    for (const node of level) {
+    for (const node of frontier) {
       const steps = stepsTo(node);
       const currentGroup = replay(bounds, options, steps);
       const actions = currentGroup.enabledActions();
@@ -67,7 +67,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
     }
     if (nextFrontier.length > 0) depth += 1;
     progress?.(visited.size, depth);
-    level = nextFrontier;
+    frontier = nextFrontier;
   }
   return result(undefined, true);
 }

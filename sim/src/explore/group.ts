@@ -44,7 +44,7 @@ const electionTicks = 4;
  * The fixed value of Raft's random source, which maximizes the randomized election timeout. After
  * `electionTicks` ticks, a member is willing to vote but does not campaign yet.
  */
-const longestTimeout = 0.99;
+const fixedRandomValue = 0.99;
 const memberNames = ['a', 'b', 'c', 'd', 'e'];
 
 interface Member {
@@ -134,10 +134,10 @@ export class RaftGroup {
     switch (action.type) {
       case 'campaign':
         this.#remaining.campaign -= 1;
-        this.#expireElectionTimeout(this.#member(action.at));
+        this.#expireElectionTimeout(this.#memberAt(action.at));
         return;
       case 'propose': {
-        const member = this.#member(action.at);
+        const member = this.#memberAt(action.at);
         this.#remaining.propose -= 1;
         this.#proposed += 1;
         member.raft.append([new Uint8Array([this.#proposed])]);
@@ -191,13 +191,13 @@ export class RaftGroup {
       heartbeatTicks: 1,
       leaseMs: 0,
       learnerReadyEntries: 1,
-      random: () => longestTimeout,
+      random: () => fixedRandomValue,
       nowMs: () => 0,
     };
     return new this.#Raft(config, { hardState, log, configuration });
   }
 
-  #member(at: number): Member {
+  #memberAt(at: number): Member {
     const member = this.#members[at];
     if (member === undefined) throw new RangeError(`there is no member ${at}`);
     return member;
@@ -207,14 +207,14 @@ export class RaftGroup {
     if (place > 0) this.#remaining.deviate -= 1;
     const [item] = this.#pending.splice(place, 1);
     if (item === undefined) throw new RangeError(`nothing waits at ${place}`);
-    const member = this.#member(item.type === 'write' ? item.at : memberNames.indexOf(item.message.to));
+    const member = this.#memberAt(item.type === 'write' ? item.at : memberNames.indexOf(item.message.to));
     if (item.type === 'write') this.#finishWrite(member);
     else member.raft.step(item.message);
     this.#processReady(member);
   }
 
   #crash(at: number): void {
-    const member = this.#member(at);
+    const member = this.#memberAt(at);
     member.writing = undefined;
     this.#pending = this.#pending.filter((item) => item.type !== 'write' || item.at !== at);
     member.raft = this.#createRaft(member.name, member.hardState, member.entries);

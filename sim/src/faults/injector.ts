@@ -106,7 +106,7 @@ export class FaultInjector {
       instanceNames: this.#dependencies.hosts(),
       instances: (name) => [name],
       healableInstances: (name) => [name],
-      links: (candidates) => candidates,
+      faultableLinks: (candidates) => candidates,
     });
   }
 

@@ -23,7 +23,7 @@ const corruptionDownMs = 120;
 export class FaultRunner {
   readonly #simulation: Simulation;
   readonly #store: SimulatedStore;
-  readonly #operator: EtcdAdmin;
+  readonly #admin: EtcdAdmin;
   readonly injector: FaultInjector;
   /** The deadline of the current series of leader crashes. No other series starts while one is running. */
   #crashSeriesUntilMs = 0;
@@ -32,7 +32,7 @@ export class FaultRunner {
   constructor(
     simulation: Simulation,
     store: SimulatedStore,
-    operator: EtcdAdmin,
+    admin: EtcdAdmin,
     recorder: SimulationRecorder | undefined,
   ) {
     this.injector = new FaultInjector({
@@ -45,7 +45,7 @@ export class FaultRunner {
     });
     this.#simulation = simulation;
     this.#store = store;
-    this.#operator = operator;
+    this.#admin = admin;
   }
 
   start(faults: readonly StoreEntry[]): void {
@@ -93,7 +93,7 @@ export class FaultRunner {
     else if (fault.kind === 'failingDisk') {
       this.#simulation.diskFaults(name).failing = true;
       injector.endAfter(durationMs, () => injector.repairDisk(name, 'failing'));
-    } else this.#operator[fault.kind](name);
+    } else this.#admin[fault.kind](name);
   }
 
   /**
@@ -132,7 +132,7 @@ export class FaultRunner {
   #corruptLog(name: string, position: number): void {
     const isMember = this.#store.members().includes(name);
     if (this.#isHealed || !isMember || !this.#store.hasQuorumWithout(name)) return;
-    if (this.#operator.busy) {
+    if (this.#admin.busy) {
       this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, position));
       return;
     }

@@ -44,7 +44,7 @@ const directions = ['both', 'both', 'both', 'in', 'out'] as const;
  */
 function weightedFaults(random: Random): (readonly [weight: number, draw: () => TargetedFault])[] {
   const upTo = (max: number) => random.next() * max;
-  const member = () => random.int(initialMembers);
+  const randomMember = () => random.int(initialMembers);
   const drawDurationMs = () => 50 + upTo(1_200);
   const drawDirection = () => directions[random.int(directions.length)] ?? 'both';
   const drawCrash = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
@@ -52,27 +52,27 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
   const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
   const drawDiskFault = (): TargetedFault =>
     random.next() < 0.5
-      ? { target: member(), fault: { kind: 'failingDisk', durationMs: drawDurationMs() } }
-      : faultOn(member(), { kind: 'disk', full: true, durationMs: drawDurationMs() });
+      ? { target: randomMember(), fault: { kind: 'failingDisk', durationMs: drawDurationMs() } }
+      : faultOn(randomMember(), { kind: 'disk', full: true, durationMs: drawDurationMs() });
   return [
-    [2, () => faultOn(member(), { kind: 'kill', durationMs: drawDurationMs() })],
+    [2, () => faultOn(randomMember(), { kind: 'kill', durationMs: drawDurationMs() })],
     [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
-    [1, () => partition(member(), drawDurationMs(), drawDirection())],
+    [1, () => partition(randomMember(), drawDurationMs(), drawDirection())],
     [1.5, () => partition('leader', 400 + upTo(800), drawDirection())],
     [1, () => linkNoise(drawDurationMs(), { ...rates(), jitterMs: upTo(40) })],
-    [0.7, () => faultOn(member(), { kind: 'pause', durationMs: drawDurationMs() })],
+    [0.7, () => faultOn(randomMember(), { kind: 'pause', durationMs: drawDurationMs() })],
     // The pause is long enough for the other members to elect a new leader.
     [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
     [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
-    [1, () => faultOn(member(), { kind: 'disk', durationMs: drawDurationMs(), fsyncDelayMs: 20 + upTo(300) })],
+    [1, () => faultOn(randomMember(), { kind: 'disk', durationMs: drawDurationMs(), fsyncDelayMs: 20 + upTo(300) })],
     [1, drawDiskFault],
     [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
-    [1, () => faultOn(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
-    [0.4, () => ({ target: member(), fault: { kind: 'rot', at: random.next() } })],
-    [0.7, () => ({ target: member(), fault: { kind: 'transfer' } })],
+    [1, () => faultOn(randomMember(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
+    [0.4, () => ({ target: randomMember(), fault: { kind: 'rot', at: random.next() } })],
+    [0.7, () => ({ target: randomMember(), fault: { kind: 'transfer' } })],
     [0.5, () => ({ fault: { kind: 'grow' } })],
-    [0.4, () => ({ target: member(), fault: { kind: 'remove' } })],
-    [0.6, () => ({ target: member(), fault: { kind: 'replace' } })],
+    [0.4, () => ({ target: randomMember(), fault: { kind: 'remove' } })],
+    [0.6, () => ({ target: randomMember(), fault: { kind: 'replace' } })],
   ];
 }
 

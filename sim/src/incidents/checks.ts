@@ -42,11 +42,11 @@ const stepKinds = {
 
 function isStepOf(fault: Fault, { kind, subject, timeMs }: IncidentStep): boolean {
   const { action, victim, fromMs, sentMs = fromMs } = fault;
-  const isUnderWay = sentMs <= timeMs && timeMs <= fromMs;
+  const isDuringRequest = sentMs <= timeMs && timeMs <= fromMs;
   return (
     kind === stepKinds[action] &&
     subject.endsWith(`/${victim}`) &&
-    (isUnderWay || isNear(timeMs, fromMs, action === 'kill' ? toleranceMs : estimateToleranceMs))
+    (isDuringRequest || isNear(timeMs, fromMs, action === 'kill' ? toleranceMs : estimateToleranceMs))
   );
 }
 
@@ -78,11 +78,11 @@ function* compareOutages(
 }
 
 /** Each fault must appear in exactly one incident, and each incident must have a fault and be resolved. */
-function* oneStory({ faults }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkOneIncidentPerFault({ faults }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const fault of faults) {
-    const matching = incidents.filter((incident) => reportsFault(incident, fault));
-    if (matching.length !== 1) yield `${fault.action} ${fault.victim} has ${matching.length} stories`;
-    else if (matching.some(({ startMs }) => startMs < fault.fromMs - estimateToleranceMs))
+    const faultIncidents = incidents.filter((incident) => reportsFault(incident, fault));
+    if (faultIncidents.length !== 1) yield `${fault.action} ${fault.victim} has ${faultIncidents.length} stories`;
+    else if (faultIncidents.some(({ startMs }) => startMs < fault.fromMs - estimateToleranceMs))
       yield `${fault.action} ${fault.victim} is told in the story of an earlier fault`;
   }
   for (const incident of incidents) {
@@ -144,10 +144,10 @@ function* toldWrites({ faults, waits }: GroundTruth, incidents: readonly Inciden
   const reportedOutages = ({ effect }: Incident) => (effect?.noWrites ?? []).map(toPeriod);
   yield* compareOutages('writes', waits, incidents.flatMap(reportedOutages));
   for (const incident of incidents) {
-    const matching = faults.filter((fault) => affectsApi(fault) && reportsFault(incident, fault));
+    const apiFaults = faults.filter((fault) => affectsApi(fault) && reportsFault(incident, fault));
     for (const { fromMs } of reportedOutages(incident))
       if (
-        !matching.some(
+        !apiFaults.some(
           (fault) => fault.fromMs - estimateToleranceMs <= fromMs && fromMs <= fault.toMs + 5_000,
         )
       )
@@ -156,9 +156,9 @@ function* toldWrites({ faults, waits }: GroundTruth, incidents: readonly Inciden
 }
 
 function failingPeriods({ failures }: GroundTruth, service: string): Period[] {
-  const matching = failures.filter((failure) => failure.service === service);
+  const serviceFailures = failures.filter((failure) => failure.service === service);
   return mergePeriods(
-    matching.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs })),
+    serviceFailures.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs })),
     estimateToleranceMs,
   );
 }
@@ -168,14 +168,14 @@ function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): I
   const effects = incidents.flatMap(({ effect }) => effect?.services ?? []);
   const serviceNames = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
   for (const name of new Set(serviceNames)) {
-    const matching = effects.filter(({ service }) => service === `default/${name}`);
+    const serviceEffects = effects.filter(({ service }) => service === `default/${name}`);
     yield* compareOutages(
       `Service ${name}`,
       failingPeriods(truth, name),
-      matching.flatMap(({ failing }) => failing.map(toPeriod)),
+      serviceEffects.flatMap(({ failing }) => failing.map(toPeriod)),
     );
     const observedCount = truth.failures.filter(({ service }) => service === name).length;
-    const reported = matching.reduce((sum, { failed }) => sum + failed, 0);
+    const reported = serviceEffects.reduce((sum, { failed }) => sum + failed, 0);
     if (observedCount !== reported) yield `${observedCount} connections to ${name} failed, the stories tell ${reported}`;
   }
 }
@@ -198,7 +198,7 @@ function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Itera
 }
 
 /** An availability timeline must not show `up` while the client's requests were failing. */
-function* noFalseHealth(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkNoFalseHealth(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { title, effect } of incidents) {
     for (const { target, intervals } of effect?.timelines ?? []) {
       const outages =
@@ -215,12 +215,12 @@ function* noFalseHealth(truth: GroundTruth, incidents: readonly Incident[]): Ite
 }
 
 const checks: Readonly<Record<string, Check>> = {
-  oneStory,
+  oneStory: checkOneIncidentPerFault,
   trueSteps,
   toldWrites,
   toldConnections,
   workedAgain,
-  noFalseHealth,
+  noFalseHealth: checkNoFalseHealth,
   invariants: (_truth, incidents) => incidents.flatMap(violatedInvariants),
 };
 

@@ -92,7 +92,7 @@ export class SteadyWriter {
 export class ServiceCaller {
   readonly failures: { readonly service: string; readonly timeMs: number }[] = [];
   services: readonly string[] = [];
-  isRunning: (podUid: string | undefined) => boolean = () => false;
+  isPodRunning: (podUid: string | undefined) => boolean = () => false;
 
   async startProxy(
     world: World,
@@ -107,7 +107,7 @@ export class ServiceCaller {
     const serves = ({ ports, endpoints }: EndpointSlice) =>
       ports?.[0]?.port === podPort &&
       (endpoints ?? []).some(
-        ({ conditions, targetRef }) => conditions?.ready === true && this.isRunning(targetRef?.uid),
+        ({ conditions, targetRef }) => conditions?.ready === true && this.isPodRunning(targetRef?.uid),
       );
     world.timers.setInterval(() => {
       for (const service of this.services) {

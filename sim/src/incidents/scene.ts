@@ -39,11 +39,11 @@ export interface ObservedEvent {
  * A simulated cluster for testing the incident reports of the history service (history-0). A separate client
  * watches pods and nodes and records what happened, for comparison with the reports.
  */
-export class IncidentScene {
+export class IncidentCluster {
   readonly simulation: Simulation;
   readonly cluster: SimulatedCluster;
   readonly observedEvents: ObservedEvent[] = [];
-  readonly #isolated = new Set<string>();
+  readonly #isolatedHosts = new Set<string>();
   readonly #client: Client;
   readonly #pods: Informer<Pod>;
 
@@ -69,14 +69,14 @@ export class IncidentScene {
       deleted: (pod) => this.#recordEvent('pod.removed', `pod/default/${pod.metadata.name}`),
     });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
-    nodes.addHandlers({ changed: (node, old) => this.#nodeChanged(node, old) });
+    nodes.addHandlers({ changed: (node, old) => this.#onNodeChanged(node, old) });
     this.#pods.start();
     nodes.start();
   }
 
   /** Returns a cluster with six ready pods behind a Service, which has been idle for a while. */
-  static async start(seed: number): Promise<IncidentScene> {
-    const scene = new IncidentScene(seed);
+  static async start(seed: number): Promise<IncidentCluster> {
+    const scene = new IncidentCluster(seed);
     await scene.runUntil(() => scene.cluster.isReady());
     const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] };
     const service = {
@@ -116,18 +116,18 @@ export class IncidentScene {
 
   /** Blocks all messages between the host and the others, including history-0. */
   isolate(name: string): void {
-    this.#isolated.add(name);
+    this.#isolatedHosts.add(name);
     this.#updateLinks(name);
   }
 
   rejoin(name: string): void {
-    this.#isolated.delete(name);
+    this.#isolatedHosts.delete(name);
     this.#updateLinks(name);
   }
 
   #updateLinks(name: string): void {
     for (const other of this.cluster.hosts().filter((host) => host !== name)) {
-      const blocked = this.#isolated.has(name) || this.#isolated.has(other);
+      const blocked = this.#isolatedHosts.has(name) || this.#isolatedHosts.has(other);
       this.simulation.network.setFaults(name, other, { blocked });
       this.simulation.network.setFaults(other, name, { blocked });
     }
@@ -160,7 +160,7 @@ export class IncidentScene {
     return incidents.filter(({ startMs }) => startMs >= sinceMs);
   }
 
-  async incidents(sinceMs = 0): Promise<Incident[]> {
+  async fetchIncidents(sinceMs = 0): Promise<Incident[]> {
     const incidents: Incident[] = [];
     for (const { id } of await this.summaries(sinceMs)) incidents.push(await this.#query('incident', { id }));
     return incidents;
@@ -187,7 +187,7 @@ export class IncidentScene {
       this.#recordEvent('pod.evicted', subject);
   }
 
-  #nodeChanged(node: Node, old: Node | undefined): void {
+  #onNodeChanged(node: Node, old: Node | undefined): void {
     if (old === undefined) return;
     const subject = `node/${node.metadata.name}`;
     const isUnknown = ({ status }: Node) =>

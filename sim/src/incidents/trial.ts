@@ -2,10 +2,10 @@ import { ApiError, deploymentKind, type KubeObject, serviceKind } from '@kubelab
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import { makeDeployment, makeService } from '../kubernetes/manifests.js';
 import type { HistoryBug } from '../planted/bugs.js';
-import { importWith } from '../planted/load.adapter.js';
+import { importWithBug } from '../planted/load.adapter.js';
 import type { GroundTruth } from './checks.js';
 import { podPort, ServiceCaller, SteadyWriter } from './clients.js';
-import { IncidentScene } from './scene.js';
+import { IncidentCluster } from './scene.js';
 import type { Fault, PlannedFault } from './schedule.js';
 
 /**
@@ -23,14 +23,14 @@ const resolveWaitSeconds = { first: 4, max: 60 };
  * the incident reports of the history service (history-0).
  */
 export class Trial {
-  readonly scene: IncidentScene;
+  readonly scene: IncidentCluster;
   /** The exports of the history service module. `retold` overwrites them to plant a bug. */
   readonly #historyModule: object;
   readonly #serviceCaller: ServiceCaller;
   readonly #writer: SteadyWriter;
-  readonly #admin: ReturnType<IncidentScene['cluster']['person']>;
+  readonly #admin: ReturnType<IncidentCluster['cluster']['person']>;
 
-  private constructor(scene: IncidentScene, caller: ServiceCaller, historyModule: object) {
+  private constructor(scene: IncidentCluster, caller: ServiceCaller, historyModule: object) {
     this.#historyModule = historyModule;
     this.scene = scene;
     this.#serviceCaller = caller;
@@ -39,9 +39,9 @@ export class Trial {
   }
 
   static async start(seed: number, planted?: HistoryBug): Promise<Trial> {
-    const historyModule = { ...(await importWith('@kubelab/history-service', planted)) };
+    const historyModule = { ...(await importWithBug('@kubelab/history-service', planted)) };
     const caller = new ServiceCaller();
-    const scene = new IncidentScene(seed, {
+    const scene = new IncidentCluster(seed, {
       startHistory: (...args) => historyModule.startHistory(...args),
       startProxy: (...args) => caller.startProxy(...args),
     });
@@ -55,7 +55,7 @@ export class Trial {
     }
     await scene.advanceSeconds(8);
     const machines = [...scene.cluster.machines.values()];
-    caller.isRunning = (uid) => machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
+    caller.isPodRunning = (uid) => machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
     caller.services = ['web', ...patchedServices];
     return trial;
   }
@@ -70,15 +70,15 @@ export class Trial {
     await scene.advanceSeconds(1);
     for (const planned of schedule) {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
-      const leadMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
-      await scene.advanceSeconds(Math.max(0, planned.gapMs - leadMs) / 1_000);
+      const warmUpMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
+      await scene.advanceSeconds(Math.max(0, planned.gapMs - warmUpMs) / 1_000);
       this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
-      await scene.advanceSeconds(leadMs / 1_000);
+      await scene.advanceSeconds(warmUpMs / 1_000);
       if (planned.gapMs > 0) earlierReports.push(...(await scene.summaries(startedAtMs)));
-      const isFree = (name: string) =>
+      const isUnaffected = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
       const fallbackVictims = planned.action === 'change' ? [] : scene.cluster.store.members();
-      const victim = [...this.#candidateVictims(planned), ...fallbackVictims].find(isFree) ?? '';
+      const victim = [...this.#candidateVictims(planned), ...fallbackVictims].find(isUnaffected) ?? '';
       const fault = { ...planned, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
@@ -101,7 +101,7 @@ export class Trial {
       waits: this.#writer.waits.splice(0),
       failures: this.#serviceCaller.failures.splice(0),
     };
-    return { truth, incidents: await scene.incidents(startedAtMs) };
+    return { truth, incidents: await scene.fetchIncidents(startedAtMs) };
   }
 
   /**
@@ -109,11 +109,11 @@ export class Trial {
    */
   async retold(incidents: readonly Incident[], planted: HistoryBug | undefined): Promise<Incident[]> {
     const { scene } = this;
-    Object.assign(this.#historyModule, await importWith('@kubelab/history-service', planted));
+    Object.assign(this.#historyModule, await importWithBug('@kubelab/history-service', planted));
     scene.crash('history-0');
     scene.restart('history-0');
     await scene.advanceSeconds(1);
-    return (await scene.incidents(incidents[0]?.startMs)).filter(
+    return (await scene.fetchIncidents(incidents[0]?.startMs)).filter(
       ({ title }) => title !== 'history-0 went down',
     );
   }

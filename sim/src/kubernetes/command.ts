@@ -158,7 +158,7 @@ async function runPlantedBugs(
   { print, progress }: Output,
 ) {
   const { from, seeds: count = plantedSeedsMax, jobs } = command;
-  let missed = 0;
+  let missedBugs = 0;
   for (const planted of bugs) {
     let detectingRun: ClusterRunResult | undefined;
     const { seconds } = await runSeeds<ClusterRunResult>(
@@ -171,13 +171,13 @@ async function runPlantedBugs(
     );
     progress('');
     const elapsed = `${seconds.toFixed(0).padStart(4)} s`;
-    if (detectingRun === undefined) missed += 1;
+    if (detectingRun === undefined) missedBugs += 1;
     print(
       detectingRun === undefined
         ? `${planted.padEnd(bugColumnWidth)} NOT caught in ${count} seeds, ${elapsed}`
         : `${planted.padEnd(bugColumnWidth)} seed ${String(detectingRun.seed).padEnd(5)} ${elapsed}  ${detectingRun.violation?.property}`,
     );
   }
-  print(`${bugs.length - missed} passed, ${missed} failed`);
-  return missed === 0;
+  print(`${bugs.length - missedBugs} passed, ${missedBugs} failed`);
+  return missedBugs === 0;
 }

@@ -11,13 +11,13 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
  */
 
 export const wirePort = 6_444;
-const memberPort = 2_380;
+const etcdPeerPort = 2_380;
 
 /**
  * Returns the address of a component's internal RPC server. Each simulated host is named after its component.
  */
 export function wireAddressOf(host: string): Address {
-  return { host, port: host.startsWith('etcd-raft-') ? memberPort : wirePort };
+  return { host, port: host.startsWith('etcd-raft-') ? etcdPeerPort : wirePort };
 }
 
 export function wireAddressesOf(hosts: readonly string[]): Record<string, Address> {

@@ -17,7 +17,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import type { History } from './history.js';
-import { is, isActive, isReady, isTerminal, ownerOf } from './invariants.js';
+import { isKind, isActive, isReady, isTerminal, controllerUidOf } from './invariants.js';
 import type { Machine } from './machine.js';
 
 const serviceLabel = 'kubernetes.io/service-name';
@@ -47,12 +47,12 @@ export function convergenceProblems(history: History, machines: ReadonlyMap<stri
 const isEvent = ({ kind }: KubeObject) => kind === 'Event';
 
 function activePodsOf(history: History, uid: string | undefined): Pod[] {
-  return history.list<Pod>('Pod').filter((pod) => isActive(pod) && ownerOf(pod) === uid);
+  return history.list<Pod>('Pod').filter((pod) => isActive(pod) && controllerUidOf(pod) === uid);
 }
 
 function checkDeployments(history: History): string[] {
   return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
-    const replicaSets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
+    const replicaSets = history.list<ReplicaSet>('ReplicaSet').filter((set) => controllerUidOf(set) === metadata.uid);
     const desiredReplicas = spec?.replicas ?? 1;
     const activePods = replicaSets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
@@ -104,7 +104,7 @@ function checkDaemonSets(history: History): string[] {
 
 function checkJobs(history: History): string[] {
   return history.list<Job>('Job').flatMap(({ metadata, status }) => {
-    const complete = status?.conditions?.some(({ type, status: is }) => type === 'Complete' && is === 'True');
+    const complete = status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True');
     if (complete !== true) return `Job ${metadata.name} is not complete`;
     // Every simulated Job has `completions: 3` (manifests.ts).
     return status?.succeeded === 3 ? [] : `Job ${metadata.name} counts ${status?.succeeded} successes, not 3`;
@@ -194,7 +194,7 @@ function checkQuotas(history: History): string[] {
         .list(kind)
         .filter((object) => object.metadata.namespace === metadata.namespace && isCounted(object)).length;
     const actualUsage = {
-      pods: countObjects('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isTerminal(pod)),
+      pods: countObjects('Pod', (pod) => !isKind<Pod>(pod, 'Pod') || !isTerminal(pod)),
       services: countObjects('Service'),
       persistentvolumeclaims: countObjects('PersistentVolumeClaim'),
       'count/jobs.batch': countObjects('Job'),
@@ -248,7 +248,7 @@ function checkGarbageCollection(history: History): string[] {
 
 function checkNodes(history: History): string[] {
   return history.list<Node>('Node').flatMap(({ metadata, spec, status }) => {
-    const ready = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True');
+    const ready = status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True');
     if (ready !== true) return `${metadata.name} is not Ready`;
     const taints = spec?.taints ?? [];
     return taints.length === 0 ? [] : `${metadata.name} has taints: ${taints.map(({ key }) => key)}`;

@@ -50,10 +50,10 @@ export class ClusterInvariants {
   /** Number of pods allowed for a Deployment or ReplicaSet, by uid. */
   readonly #podLimits = new Map<string, SlidingMax>();
   /** When the pod with this name was last ready. Infinity while it is ready. */
-  readonly #lastReadyMs = new Map<string, number>();
+  readonly #lastReadyAtMs = new Map<string, number>();
   /** ReplicaSets with more pods than allowed. */
   readonly #surplus = new Map<string, { readonly name: string; readonly sinceMs: number }>();
-  #lastInvoluntaryDisruptionMs = Number.NEGATIVE_INFINITY;
+  #lastInvoluntaryDisruptionAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(dependencies: InvariantDependencies) {
     this.#dependencies = dependencies;
@@ -69,10 +69,10 @@ export class ClusterInvariants {
     const object = change.object ?? change.old;
     if (change.object === undefined && change.old?.kind === 'ConfigMap')
       this.#checkGarbageCollection(change, change.old);
-    if (is<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desiredReplicas(object) + surge(object));
-    else if (is<ReplicaSet>(object, 'ReplicaSet')) this.#checkReplicaSet(change, object);
-    else if (is<Service>(change.object, 'Service')) this.#checkServiceAddresses(change, change.object);
-    else if (is<Pod>(object, 'Pod')) {
+    if (isKind<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desiredReplicas(object) + surge(object));
+    else if (isKind<ReplicaSet>(object, 'ReplicaSet')) this.#checkReplicaSet(change, object);
+    else if (isKind<Service>(change.object, 'Service')) this.#checkServiceAddresses(change, change.object);
+    else if (isKind<Pod>(object, 'Pod')) {
       if (change.object === object && change.old === undefined) this.#onPodCreated(change, object);
       this.#onPodChanged(change, object);
     }
@@ -108,12 +108,12 @@ export class ClusterInvariants {
   #checkReplicaSet(change: Change, set: ReplicaSet): void {
     const size = change.object === undefined ? 0 : (set.spec?.replicas ?? 0);
     this.#setPodLimit(set, size);
-    const previousSize = is<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
-    const owner = ownerOf(set);
+    const previousSize = isKind<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
+    const owner = controllerUidOf(set);
     if (size <= previousSize || owner === undefined) return;
     const siblingSets = this.#dependencies.history
       .list<ReplicaSet>('ReplicaSet')
-      .filter((candidate) => ownerOf(candidate) === owner);
+      .filter((candidate) => controllerUidOf(candidate) === owner);
     const totalReplicas = siblingSets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
     const max = this.#podLimit(owner);
     if (totalReplicas > max)
@@ -134,7 +134,7 @@ export class ClusterInvariants {
   #activePodCount(owner: string): number {
     return this.#dependencies.history
       .list<Pod>('Pod')
-      .filter((pod) => ownerOf(pod) === owner && isActive(pod)).length;
+      .filter((pod) => controllerUidOf(pod) === owner && isActive(pod)).length;
   }
 
   /**
@@ -160,19 +160,19 @@ export class ClusterInvariants {
     if (set?.spec?.podManagementPolicy === 'Parallel') return;
     const { name, namespace } = pod.metadata;
     const [, setName = '', ordinal = '0'] = /^(.*)-(\d+)$/.exec(name) ?? [];
-    for (let lower = 0; lower < Number(ordinal); lower += 1) {
-      const key = `${namespace}/${setName}-${lower}`;
-      if (this.#dependencies.nowMs() - (this.#lastReadyMs.get(key) ?? Number.NEGATIVE_INFINITY) > staleMs)
-        this.#fail('order', change, `${name} is made before ${setName}-${lower} is ready`);
+    for (let lowerOrdinal = 0; lowerOrdinal < Number(ordinal); lowerOrdinal += 1) {
+      const key = `${namespace}/${setName}-${lowerOrdinal}`;
+      if (this.#dependencies.nowMs() - (this.#lastReadyAtMs.get(key) ?? Number.NEGATIVE_INFINITY) > staleMs)
+        this.#fail('order', change, `${name} is made before ${setName}-${lowerOrdinal} is ready`);
     }
   }
 
   #onPodChanged(change: Change, pod: Pod): void {
     const key = `${pod.metadata.namespace}/${pod.metadata.name}`;
-    const oldPod = is<Pod>(change.old, 'Pod') ? change.old : undefined;
-    if (isReady(pod)) this.#lastReadyMs.set(key, Number.POSITIVE_INFINITY);
+    const oldPod = isKind<Pod>(change.old, 'Pod') ? change.old : undefined;
+    if (isReady(pod)) this.#lastReadyAtMs.set(key, Number.POSITIVE_INFINITY);
     if (oldPod !== undefined && isReady(oldPod) && (change.object === undefined || !isReady(pod)))
-      this.#lastReadyMs.set(key, this.#dependencies.nowMs());
+      this.#lastReadyAtMs.set(key, this.#dependencies.nowMs());
     const becomesUnhealthy = isHealthy(oldPod) && !isHealthy(change.object === undefined ? undefined : pod);
     if (becomesUnhealthy) this.#checkDisruptionBudget(change, pod);
   }
@@ -189,10 +189,10 @@ export class ClusterInvariants {
       pod.metadata.deletionTimestamp !== undefined &&
       Object.hasOwn(budget.status?.disruptedPods ?? {}, pod.metadata.name);
     if (!wasEvicted) {
-      this.#lastInvoluntaryDisruptionMs = nowMs();
+      this.#lastInvoluntaryDisruptionAtMs = nowMs();
       return;
     }
-    if (nowMs() - this.#lastInvoluntaryDisruptionMs < staleMs) return;
+    if (nowMs() - this.#lastInvoluntaryDisruptionAtMs < staleMs) return;
     const healthyCount = history
       .list<Pod>('Pod')
       .filter(
@@ -244,7 +244,7 @@ export function checkNoDuplicatePods(machines: ReadonlyMap<string, Machine>): Vi
   return undefined;
 }
 
-export function is<T extends KubeObject>(object: KubeObject | undefined, kind: string): object is T {
+export function isKind<T extends KubeObject>(object: KubeObject | undefined, kind: string): object is T {
   return object?.kind === kind;
 }
 
@@ -257,7 +257,7 @@ function isHealthy(pod: Pod | undefined): boolean {
 }
 
 /** The UID in the object's controller owner reference. */
-export function ownerOf(object: KubeObject): string | undefined {
+export function controllerUidOf(object: KubeObject): string | undefined {
   return object.metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid;
 }
 

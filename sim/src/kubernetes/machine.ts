@@ -22,7 +22,7 @@ const refuseProbe = () => Promise.reject(new Error('a hollow pod has no network 
 export class Machine extends HollowRuntime {
   readonly #name: string;
   /** Called after a container has started. */
-  onStart: (() => void) | undefined;
+  onContainerStart: (() => void) | undefined;
   readonly #addresses: { readonly nodeIp: string; readonly podCidr: string };
   #kubeletWorld: World;
 
@@ -65,7 +65,7 @@ export class Machine extends HollowRuntime {
 
   override async StartContainer(id: string): Promise<void> {
     await super.StartContainer(id);
-    this.onStart?.();
+    this.onContainerStart?.();
   }
 
   override async StopContainer(id: string, timeoutMs: number): Promise<void> {

@@ -93,14 +93,14 @@ export function makeService(
   return { ...baseObject('v1', 'Service', name, namespace), spec };
 }
 
-export function job(name: string, isShortLived: boolean, workSeconds: number): KubeObject {
+export function makeJob(name: string, hasTtl: boolean, workSeconds: number): KubeObject {
   const annotations = { 'hollow.kubelab.dev/run-duration': `${workSeconds}s` };
   const baseSpec = {
     completions: 3,
     parallelism: 2,
     template: template(name, { restartPolicy: 'Never' }, { annotations }),
   };
-  const spec = { ...baseSpec, ...(isShortLived ? { ttlSecondsAfterFinished: 20 } : {}) };
+  const spec = { ...baseSpec, ...(hasTtl ? { ttlSecondsAfterFinished: 20 } : {}) };
   return { ...baseObject('batch/v1', 'Job', name), spec };
 }
 

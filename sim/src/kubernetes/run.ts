@@ -4,7 +4,7 @@ import { type ClusterFaultEntry, drawClusterFaults } from '../faults/cluster-sch
 import { FaultInjector } from '../faults/injector.js';
 import { Violation } from '../invariants.js';
 import type { ControllerBug } from '../planted/bugs.js';
-import { importWith } from '../planted/load.adapter.js';
+import { importWithBug } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
 import { convergenceProblems, leaseHolderOf } from './converged.js';
@@ -65,7 +65,7 @@ export interface ClusterRunResult {
  * and stays idle. The same seed gives exactly the same run.
  */
 export async function runClusterSeed(options: ClusterRunOptions): Promise<ClusterRunResult> {
-  const { startControllerManager } = await importWith('@kubelab/controller-manager', options.plantedBug);
+  const { startControllerManager } = await importWithBug('@kubelab/controller-manager', options.plantedBug);
   return new ClusterRun(options, startControllerManager).run();
 }
 
@@ -115,7 +115,7 @@ class ClusterRun {
   }
 
   #note(line: string): void {
-    this.#recorder?.note(line);
+    this.#recorder?.recordNote(line);
     this.#timeline.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(9)} s  ${line}`);
   }
 
@@ -150,7 +150,7 @@ class ClusterRun {
     const simulation = this.#simulation;
     const cluster = this.#cluster;
     for (const machine of cluster.machines.values())
-      machine.onStart = () => {
+      machine.onContainerStart = () => {
         const duplicate = checkNoDuplicatePods(cluster.machines);
         if (duplicate !== undefined) this.#fail(duplicate);
       };
@@ -238,10 +238,10 @@ class ClusterRun {
 
   async #runUntilSettled(promise: Promise<void>, withinMs: number): Promise<void> {
     let settled = false;
-    const mark = () => {
+    const markSettled = () => {
       settled = true;
     };
-    promise.then(mark, mark);
+    promise.then(markSettled, markSettled);
     await this.#simulation.run({ untilMs: this.#simulation.nowMs + withinMs, until: () => settled });
     if (settled) await promise;
   }

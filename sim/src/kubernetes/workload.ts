@@ -19,7 +19,7 @@ import type { Random, World } from '@kubelab/world';
 import {
   makeDeployment,
   initialObjects,
-  job,
+  makeJob,
   jobKind,
   defaultNamespace as namespace,
   makeService,
@@ -246,7 +246,7 @@ export class SimulatedUser {
   }
 
   async #runJob(name: string, { ttl, deleteAfterMs }: ActionKind & { kind: 'job' }): Promise<void> {
-    await this.#create(jobKind, job(name, ttl, 1 + this.#world.random.int(10)));
+    await this.#create(jobKind, makeJob(name, ttl, 1 + this.#world.random.int(10)));
     if (deleteAfterMs === undefined) return;
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(jobKind, name, 'Background');
@@ -268,8 +268,8 @@ export class SimulatedUser {
     await this.#create(deploymentKind, makeDeployment(name, 2, surge));
     await this.#create(serviceKind, makeService(name, 'NodePort'));
     const client = this.#client.for(deploymentKind);
-    const owners = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));
-    const existingOwners = (await Promise.all(owners)).filter((owner) => owner !== undefined);
+    const ownerLookups = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));
+    const existingOwners = (await Promise.all(ownerLookups)).filter((owner) => owner !== undefined);
     await this.#create(configMapKind, sharedConfigMap(name, existingOwners));
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(deploymentKind, name, policy);

@@ -31,10 +31,10 @@ export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
 };
 
 export const load: LoadHook = async (url, context, nextLoad) => {
-  const loaded = await nextLoad(url, context);
+  const loadResult = await nextLoad(url, context);
   const bug = url.startsWith('file:') ? new URL(url).searchParams.get('planted') : null;
-  if (bug === null) return loaded;
+  if (bug === null) return loadResult;
   const file = new URL(url).pathname.replace(serviceRoot, '');
   const edits = (bugs[bug]?.edits ?? []).filter((edit) => edit.file === file);
-  return edits.length === 0 ? loaded : { ...loaded, source: plant(String(loaded.source), edits) };
+  return edits.length === 0 ? loadResult : { ...loadResult, source: plant(String(loadResult.source), edits) };
 };

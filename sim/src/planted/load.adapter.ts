@@ -15,18 +15,18 @@ interface Services {
   readonly '@kubelab/etcd-raft/core': { readonly module: typeof core; readonly bug: StoreBug };
 }
 
-let isRegistered = false;
+let areHooksRegistered = false;
 
 /**
  * Imports a service, optionally with a deliberate bug from bugs.ts, which the loader hooks in hooks.ts
  * inject.
  */
-export async function importWith<Name extends keyof Services>(
+export async function importWithBug<Name extends keyof Services>(
   name: Name,
   bug: Services[Name]['bug'] | undefined,
 ): Promise<Services[Name]['module']> {
   if (bug === undefined) return import(name);
-  if (!isRegistered) register('./hooks.js', import.meta.url);
-  isRegistered = true;
+  if (!areHooksRegistered) register('./hooks.js', import.meta.url);
+  areHooksRegistered = true;
   return import(`${import.meta.resolve(name)}?planted=${bug}`);
 }

@@ -86,9 +86,9 @@ type Ipv6Addresses = ReturnType<typeof ipv6Addresses>;
 export function withIpv6IfDualStack(
   { port, ipFamilies }: ClusterOptions,
   ipv4: string,
-  ipv6: (addresses: Ipv6Addresses) => string,
+  selectIpv6: (addresses: Ipv6Addresses) => string,
 ): string {
-  return ipFamilies === 'ipv4,ipv6' ? `${ipv4},${ipv6(ipv6Addresses(subnetOf(port)))}` : ipv4;
+  return ipFamilies === 'ipv4,ipv6' ? `${ipv4},${selectIpv6(ipv6Addresses(subnetOf(port)))}` : ipv4;
 }
 
 /** Returns the index of the subnet that a cluster with this base port uses. The default port gives 0. */

@@ -85,7 +85,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...(parsed.byHand === true ? { byHand: true } : {}),
     ...(parsed.fromMachine === true ? { fromMachine: true } : {}),
     ...(typeof parsed.startedAtMs === 'number' ? { startedAtMs: parsed.startedAtMs } : {}),
-    ...(isPublished(parsed.published) ? { published: parsed.published } : {}),
+    ...(isPublishedPorts(parsed.published) ? { published: parsed.published } : {}),
     ...(typeof parsed.members === 'number' ? { members: parsed.members } : {}),
     ...parseStoredTopology(parsed),
     ...parseStoredVersion(clusterFile, parsed.kubernetesVersion),
@@ -112,7 +112,7 @@ function parseStoredVersion(path: string, text: unknown): Versioned {
   );
 }
 
-function isPublished(value: unknown): value is PublishedPorts {
+function isPublishedPorts(value: unknown): value is PublishedPorts {
   if (!isRecord(value)) return false;
   if ([value.prefix, value.address, value.folder ?? ''].some((text) => typeof text !== 'string'))
     return false;

@@ -46,7 +46,7 @@ export async function preparePki(world: World, cluster: ClusterOptions): Promise
 /** Writes the admin kubeconfig and returns the operator's certificate, which the kubeconfig contains. */
 export async function writeKubeconfig(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
   const paths = clusterPaths(cluster.dataDirectory);
-  const tls = await operatorTls(world, paths.pki);
+  const tls = await readOperatorTls(world, paths.pki);
   const { host, port } = kubectlAddress(cluster);
   const kubeconfigText = kubeconfig({
     ...tls,
@@ -84,7 +84,7 @@ export async function certificateExpiredAt(
   return expiresAtMs < clock.nowMs() ? new Date(expiresAtMs).toISOString() : null;
 }
 
-export function operatorTls(world: World, pki: string): Promise<TlsMaterial> {
+export function readOperatorTls(world: World, pki: string): Promise<TlsMaterial> {
   return loadTls(world, {
     caFile: `${pki}/ca.crt`,
     certFile: `${pki}/${adminName}.crt`,
@@ -95,7 +95,7 @@ export function operatorTls(world: World, pki: string): Promise<TlsMaterial> {
 /** Returns the operator's certificate, or undefined if the data directory has none. */
 export async function loadOperatorTls(world: World, dataDirectory: string): Promise<TlsMaterial | undefined> {
   const { pki } = clusterPaths(dataDirectory);
-  return (await world.disk.exists(`${pki}/${adminName}.crt`)) ? operatorTls(world, pki) : undefined;
+  return (await world.disk.exists(`${pki}/${adminName}.crt`)) ? readOperatorTls(world, pki) : undefined;
 }
 
 export interface KnownCluster {

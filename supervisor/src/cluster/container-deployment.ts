@@ -30,22 +30,22 @@ export const supervisorContainer: Address = { host: 'supervisor', port: ports(de
 /** The container that holds the network of a node. */
 export const machineName = (node: number): string => `machine-${node}`;
 
-/** `net` is the first three octets of the containers' network. */
-export const machineIp = (net: string, node: number): string => `${net}.${100 + node}`;
+/** `networkPrefix` is the first three octets of the containers' network. */
+export const machineIp = (networkPrefix: string, node: number): string => `${networkPrefix}.${100 + node}`;
 
 /** Returns the fixed address that a component has in docker compose. */
-export function fixedIp(net: string, instance: Instance): string {
+export function fixedIp(networkPrefix: string, instance: Instance): string {
   const { address } = instance.description.container;
   return address === 'machine'
-    ? machineIp(net, machineOf(instance) ?? 0)
-    : `${net}.${address + instance.index}`;
+    ? machineIp(networkPrefix, machineOf(instance) ?? 0)
+    : `${networkPrefix}.${address + instance.index}`;
 }
 
 /** Returns the address at which other containers reach a port. Its host is the name of a service. */
 export function containerAddress(instance: Instance, port: string): Address {
-  const machine = machineOf(instance);
+  const machineNumber = machineOf(instance);
   return {
-    host: machine === undefined ? instance.name : machineName(machine),
+    host: machineNumber === undefined ? instance.name : machineName(machineNumber),
     port: portOf(instance.description, port).container,
   };
 }
@@ -91,10 +91,10 @@ export function composeDeployment(
   topology: Topology,
   settings: Orchestrator['settings'] = {},
 ): ClusterLayout {
-  const inContainers = containerDeployment(topology, {
+  const containerLayout = containerDeployment(topology, {
     containerIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),
     settings: { ...settings, containerSupervisor: addressText(supervisorContainer) },
   });
-  return { ...inContainers, peersIn: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
+  return { ...containerLayout, peersIn: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
 }

@@ -21,7 +21,7 @@ export {
   type KnownCluster,
   loadKnownCluster,
   loadOperatorTls,
-  operatorTls,
+  readOperatorTls,
   preparePki,
   writeKubeconfig,
 } from './cluster-pki.js';

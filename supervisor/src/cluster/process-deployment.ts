@@ -22,7 +22,7 @@ export function processDeployment(options: ClusterOptions): ClusterLayout {
   };
   return {
     topology: topologyOf(options),
-    network: network(options),
+    network: networkLayoutOf(options),
     settings: settings(options),
     listen: addressOf,
     address: addressOf,
@@ -34,7 +34,7 @@ export function processDeployment(options: ClusterOptions): ClusterLayout {
   };
 }
 
-function network(options: ClusterOptions): Network {
+function networkLayoutOf(options: ClusterOptions): Network {
   const ipv4 = networkOf(options);
   return {
     mode: 'loopback',
@@ -80,7 +80,7 @@ function settings(options: ClusterOptions): Settings {
 function runtimeSettings(options: ClusterOptions): Partial<Settings> {
   if (options.runtime !== 'namespace') {
     const { dnsServers = 0 } = topologyOf(options);
-    const servers = Array.from({ length: dnsServers }, (_, index) => network(options).dnsListen(index));
+    const servers = Array.from({ length: dnsServers }, (_, index) => networkLayoutOf(options).dnsListen(index));
     return { dnsEndpoints: servers.join(',') };
   }
   return {

@@ -5,7 +5,7 @@ import { parseInstanceName, instancesOf, type Topology } from '@kubelab/topology
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
-import { operatorTls } from '../cluster/cluster-pki.js';
+import { readOperatorTls } from '../cluster/cluster-pki.js';
 
 import {
   containerAddress,
@@ -42,7 +42,7 @@ export async function prepareContainerPki(
   const { pki } = clusterPaths(dataDirectory);
   const requests = containerCertificateRequests(topology, addresses);
   await issueValidAndExpired(world, pki, requests);
-  return operatorTls(world, pki);
+  return readOperatorTls(world, pki);
 }
 
 /** Creates the certificates of instances that were added to a cluster of docker compose. */

@@ -5,7 +5,7 @@ import type { ControlAction } from '../control/contract.js';
 import type { InstanceDriver } from '../control/reconfigure-contract.js';
 import { addContainerCertificates } from './certificates.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
-import { differOnlyInPhases, type Instances, pickInstances } from './file-topology.js';
+import { differOnlyInPhases, type InstanceOptions, pickInstances } from './file-topology.js';
 import { distributeKeys, erasureRequestedAtMs, holdMarkerPath, requestErasure } from './hand-out.js';
 import { markReconfigured } from './set-up-topology.js';
 import type { WatchedContainer, WatchedContainers } from './watched-container.js';
@@ -14,7 +14,7 @@ import type { WatchedContainer, WatchedContainers } from './watched-container.js
  * How long to wait for the data directory's lock. The `set-up` container holds the lock while it runs, and
  * `docker compose start` can run that container at any time.
  */
-const lockMs = 60_000;
+const lockTimeoutMs = 60_000;
 
 export interface DriverDependencies extends ControlDependencies {
   readonly containers: WatchedContainers;
@@ -84,11 +84,11 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
 export async function storeChange(
   { context, net, identities }: Pick<DriverDependencies, 'context' | 'net' | 'identities'>,
   fallbackCluster: ClusterOptions,
-  change: Instances | Pick<ClusterOptions, 'kubernetesVersion'>,
+  change: InstanceOptions | Pick<ClusterOptions, 'kubernetesVersion'>,
 ): Promise<ClusterOptions> {
   const { world } = context;
   const { dataDirectory } = fallbackCluster;
-  const lock = await world.disk.lock(dataDirectory, { holder: 'the supervisor', waitMs: lockMs });
+  const lock = await world.disk.lock(dataDirectory, { holder: 'the supervisor', waitMs: lockTimeoutMs });
   try {
     const stored = (await readCluster(world, dataDirectory)) ?? fallbackCluster;
     const cluster = { ...stored, ...change };

@@ -3,7 +3,7 @@ import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ClusterStatus, ComponentStatus, SupervisedCluster } from '../control/contract.js';
-import { movedAdvice, stopWithDockerAdvice, unfinishedChange } from '../control/docker-advice.js';
+import { addressChangedAdvice, stopWithDockerAdvice, unfinishedChange } from '../control/docker-advice.js';
 import type { Reconfigurer } from '../reconfigure/reconfigurer.js';
 import { supervisorService } from '../service/service.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
@@ -62,14 +62,14 @@ export async function startContainerSupervisor(
   const server = await serveWire(context, { address, tls, services: [service] });
   recordStart(context.telemetry);
   let isClosed = false;
-  const isAwaited = (container: WatchedContainer) => !isClosed && containers.all.includes(container);
+  const shouldWaitFor = (container: WatchedContainer) => !isClosed && containers.all.includes(container);
   return {
     status,
     untilReady: async () => {
       // One component is queried at a time, to leave the CPU to the components that are starting.
       do {
         for (const container of containers.all)
-          while (isAwaited(container) && !(await container.reported()).ready) await timers.sleep(pollMs);
+          while (shouldWaitFor(container) && !(await container.reported()).ready) await timers.sleep(pollMs);
       } while (!isClosed && !(await status()).ready);
     },
     close: async () => {
@@ -115,7 +115,7 @@ async function queryClusterStatus(
       return { ...status, needsDocker: unfinishedChange };
     const isRunning = status.state === 'running' || status.state === 'starting';
     if (!isRunning || !(await hasAddressChanged?.(status.name))) return status;
-    return { ...status, ready: false, needsDocker: movedAdvice(status.name, componentNames) };
+    return { ...status, ready: false, needsDocker: addressChangedAdvice(status.name, componentNames) };
   };
   const components = await Promise.all(containers.map(statusOf));
   return { ready: components.every(({ ready }) => ready), api, components };

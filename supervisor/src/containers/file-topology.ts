@@ -6,13 +6,13 @@ import { type ClusterOptions, defaultMembers, topologyOf } from '../cluster/clus
 import { parseStoredTopology } from '../cluster/stored-topology.js';
 
 /** The options of a cluster that say which instances it has. */
-export type Instances = Pick<ClusterOptions, 'nodes' | 'members' | 'numbers' | 'own'>;
+export type InstanceOptions = Pick<ClusterOptions, 'nodes' | 'members' | 'numbers' | 'own'>;
 
 /**
  * The topology from which a Compose file is generated. The file passes it to kubelab's containers in an
  * environment variable.
  */
-export interface FileTopology extends Instances {
+export interface FileTopology extends InstanceOptions {
   /** The published NodePort range, as FROM-TO. Default: `defaultNodePorts`. */
   readonly nodePorts?: string | undefined;
 }
@@ -27,14 +27,14 @@ export const fileTopologyVariable = 'KUBELAB_FILE_SHAPE';
  */
 export const changedTopologyVariable = 'KUBELAB_CHANGED_SHAPE';
 
-export function pickInstances({ nodes, members = defaultMembers, numbers, own }: Instances): Instances {
+export function pickInstances({ nodes, members = defaultMembers, numbers, own }: InstanceOptions): InstanceOptions {
   return { nodes, members, numbers, own };
 }
 
 function mapSettings(
-  instances: Instances,
+  instances: InstanceOptions,
   transform: (overrides: InstanceSettings) => InstanceSettings,
-): Instances {
+): InstanceOptions {
   const overrides = Object.entries(instances.own ?? {})
     .map(([name, settings]) => [name, transform(settings)] as const)
     .filter(([, settings]) => Object.keys(settings).length > 0);
@@ -48,14 +48,14 @@ function mapSettings(
  * Clears the state of past changes, so that the instances can form a new cluster. A node with labels gets the
  * phase `joining`, so that the supervisor labels it.
  */
-export function asInitialInstances(instances: Instances): Instances {
+export function asInitialInstances(instances: InstanceOptions): InstanceOptions {
   return mapSettings(instances, ({ phase: _phase, joins: _joins, ...overrides }) =>
     overrides.labels === undefined ? overrides : { ...overrides, phase: 'joining' },
   );
 }
 
-export function differOnlyInPhases(first: Instances, second: Instances): boolean {
-  const withoutPhases = (instances: Instances) =>
+export function differOnlyInPhases(first: InstanceOptions, second: InstanceOptions): boolean {
+  const withoutPhases = (instances: InstanceOptions) =>
     mapSettings(instances, ({ phase: _phase, ...overrides }) => overrides);
   return isDeepStrictEqual(withoutPhases(first), withoutPhases(second));
 }

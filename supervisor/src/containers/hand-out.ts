@@ -37,7 +37,7 @@ export async function distributeKeys(
   topology: Topology,
 ): Promise<void> {
   const { disk } = world;
-  const mounted = await disk.list(identities);
+  const mountedVolumes = await disk.list(identities);
   const filesByIdentity = identityFiles(topology);
   const volumePathOf = (name: string) => `${identities}/${name}`;
   const syncVolume = async (name: string) => {
@@ -51,10 +51,10 @@ export async function distributeKeys(
       await prepareNewInstance(world, folder, name);
     await copyKeys(world, requiredFiles, { from: pki, to: folder });
   };
-  await Promise.all(mounted.map(syncVolume));
-  const mountedInstances = instancesOf(topology).filter(({ name }) => mounted.includes(name));
+  await Promise.all(mountedVolumes.map(syncVolume));
+  const mountedInstances = instancesOf(topology).filter(({ name }) => mountedVolumes.includes(name));
   await writePeerFiles(world, composeDeployment(topology), volumePathOf, mountedInstances);
-  if (mounted.includes('prometheus')) await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
+  if (mountedVolumes.includes('prometheus')) await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
 }
 
 async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {

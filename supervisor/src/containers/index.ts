@@ -6,7 +6,7 @@ export {
   changedTopologyVariable,
   type FileTopology,
   fileTopologyVariable,
-  type Instances,
+  type InstanceOptions,
   pickInstances,
   topologyFromEnv,
   topologyOfFile,

@@ -7,11 +7,11 @@ import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
  * Returns whether a component's container has a different IP address from the one in docker-compose.yml, as
  * after a `docker network connect` without `--ip`. Returns false if the container's name does not resolve.
  */
-export async function hasAddressChanged(net: string, name: string): Promise<boolean> {
+export async function hasAddressChanged(networkPrefix: string, name: string): Promise<boolean> {
   const instance = parseInstanceName(name);
   if (instance === undefined) return false;
   // dns.promises would bypass installContainerNameLookup().
   const lookup = promisify(dns.lookup);
   const lookupResult = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(() => undefined);
-  return lookupResult !== undefined && lookupResult.address !== fixedIp(net, instance);
+  return lookupResult !== undefined && lookupResult.address !== fixedIp(networkPrefix, instance);
 }

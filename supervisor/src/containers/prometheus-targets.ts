@@ -40,9 +40,9 @@ export function targetsByJob(
   topology: Topology,
   addressOf: (instance: Instance) => Address,
 ): Record<string, TargetGroup[]> {
-  const jobs: Record<string, TargetGroup[]> = {};
+  const groupsByJob: Record<string, TargetGroup[]> = {};
   const addGroup = (job: string, group: TargetGroup) => {
-    jobs[job] = [...(jobs[job] ?? []), group];
+    groupsByJob[job] = [...(groupsByJob[job] ?? []), group];
   };
   for (const instance of instancesOf(topology)) {
     const { name, description } = instance;
@@ -54,5 +54,5 @@ export function targetsByJob(
     for (const [job, path] of Object.entries(description.metrics ?? {}))
       addGroup(job, { labels: { ...sourceLabels, __metrics_path__: path }, targets });
   }
-  return jobs;
+  return groupsByJob;
 }

@@ -8,19 +8,19 @@ import {
   changedTopologyVariable,
   differOnlyInPhases,
   fileTopologyVariable,
-  type Instances,
+  type InstanceOptions,
   pickInstances,
   topologyFromEnv,
 } from './file-topology.js';
 
-const markerPath = (dataDirectory: string) => `${dataDirectory}/reshaped`;
+const reconfiguredMarkerPath = (dataDirectory: string) => `${dataDirectory}/reshaped`;
 
 /** Records that cluster.json, and no longer the compose file, defines the cluster's instances. */
 export const markReconfigured = ({ disk }: World, dataDirectory: string): Promise<void> =>
-  disk.writeFileAtomic(markerPath(dataDirectory), '');
+  disk.writeFileAtomic(reconfiguredMarkerPath(dataDirectory), '');
 
 export const isReconfigured = ({ disk }: World, dataDirectory: string): Promise<boolean> =>
-  disk.exists(markerPath(dataDirectory));
+  disk.exists(reconfiguredMarkerPath(dataDirectory));
 
 /**
  * Returns the path at which the topology of the most recently used Compose file is saved. The content is
@@ -36,8 +36,8 @@ export const fileTopologyPath = (dataDirectory: string): string => `${dataDirect
 export async function chooseInstances(
   { world, env }: Pick<SupervisorHost, 'world' | 'env'>,
   dataDirectory: string,
-  flags: Instances,
-): Promise<Instances> {
+  flags: InstanceOptions,
+): Promise<InstanceOptions> {
   const composeInstances = pickInstances(topologyFromEnv(env, fileTopologyVariable) ?? flags);
   const stored = await readCluster(world, dataDirectory);
   if (stored === undefined) {
@@ -49,14 +49,14 @@ export async function chooseInstances(
   if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, composeInstances))
     return pickInstances(stored);
   // Members keep the list of all members in their volumes, so a different list would split the etcd cluster.
-  const [storedMembers, now] = [membersOf(stored), membersOf(composeInstances)];
-  if (storedMembers.join() === now.join()) return composeInstances;
+  const [storedMembers, requestedMembers] = [etcdMemberNames(stored), etcdMemberNames(composeInstances)];
+  if (storedMembers.join() === requestedMembers.join()) return composeInstances;
   throw new UsageError(
-    `the volumes of this project belong to a cluster with ${storedMembers.length} etcd members, but this Compose file has ${now.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
+    `the volumes of this project belong to a cluster with ${storedMembers.length} etcd members, but this Compose file has ${requestedMembers.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
   );
 }
 
-function membersOf(instances: Instances): string[] {
+function etcdMemberNames(instances: InstanceOptions): string[] {
   return instancesOf(topologyOf(instances)).flatMap(({ name, description }) =>
     description.kind === 'etcd-raft' ? [name] : [],
   );

@@ -2,16 +2,16 @@ import { type Instance, instancesOf, machineOf, type Topology } from '@kubelab/t
 import { topologyOf } from '../cluster/cluster-options.js';
 import { machineName } from '../cluster/container-deployment.js';
 
-const machines = 3;
+const machineCount = 3;
 
 /** Returns the topology that a cluster in containers has in Swarm. */
 export function toSwarmTopology(topology: Topology): Topology {
   // No NodePorts: Swarm would publish them on all networks, and Services may have no authentication.
-  return { ...topology, machines, nodePorts: undefined };
+  return { ...topology, machines: machineCount, nodePorts: undefined };
 }
 
 /** The topology of the Docker Swarm stack. Each machine has one node. */
-export const swarmTopology: Topology = toSwarmTopology(topologyOf({ nodes: machines, containers: true }));
+export const swarmTopology: Topology = toSwarmTopology(topologyOf({ nodes: machineCount, containers: true }));
 
 /**
  * The size of the overlay network. Each task and each machine needs an address, including replacement tasks
@@ -20,8 +20,8 @@ export const swarmTopology: Topology = toSwarmTopology(topologyOf({ nodes: machi
 export const swarmPrefixLength = 26;
 
 /** Returns the assignable addresses: all except the network, gateway and broadcast addresses. */
-export function swarmAddresses(net: string): string[] {
-  return Array.from({ length: 2 ** (32 - swarmPrefixLength) - 3 }, (_, at) => `${net}.${at + 2}`);
+export function swarmAddresses(networkPrefix: string): string[] {
+  return Array.from({ length: 2 ** (32 - swarmPrefixLength) - 3 }, (_, at) => `${networkPrefix}.${at + 2}`);
 }
 
 /** A service of the stack, which has one container. */
@@ -45,7 +45,7 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
   const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
   const standalone = instancesOn(undefined).map((instance): SwarmContainer => {
     const { firstMachine = 1 } = instance.description.container;
-    const machine = ((firstMachine - 1 + instance.index) % machines) + 1;
+    const machine = ((firstMachine - 1 + instance.index) % machineCount) + 1;
     return { name: instance.name, machine, components: [instance] };
   });
   const nodeContainers = instances

@@ -28,7 +28,7 @@ export class WatchedContainer {
   readonly #getComponentNames: () => readonly string[];
   #restarts = 0;
   #startTime: string | undefined;
-  #lostAtMs = Number.NEGATIVE_INFINITY;
+  #disconnectedAtMs = Number.NEGATIVE_INFINITY;
   #expectedRestart: { readonly atMs: number; readonly counts: boolean } | undefined;
 
   constructor(
@@ -46,9 +46,9 @@ export class WatchedContainer {
       tls,
       to: spec.name,
       // Counts restarts even while no client asks for the status.
-      opened: () => void this.reported(),
+      onOpen: () => void this.reported(),
       onClose: () => {
-        this.#lostAtMs = context.world.clock.monotonicMs();
+        this.#disconnectedAtMs = context.world.clock.monotonicMs();
       },
     });
   }
@@ -132,7 +132,7 @@ export class WatchedContainer {
     if (this.#expectedRestart !== undefined && nowMs - this.#expectedRestart.atMs < expectedRestartMs)
       return this.#placeholderStatus('restarting');
     return {
-      ...this.#placeholderStatus(nowMs - this.#lostAtMs < restartMs ? 'restarting' : 'stopped'),
+      ...this.#placeholderStatus(nowMs - this.#disconnectedAtMs < restartMs ? 'restarting' : 'stopped'),
       needsDocker,
     };
   }

@@ -88,14 +88,14 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
     addresses: [supervisorAddress(cluster)],
     tls,
     to: 'supervisor',
-    opened: () => {
+    onOpen: () => {
       openedConnections += 1;
     },
     ...(waitsIfSlow && { connectTimeoutMs: slowResponseMs, silenceMaxMs: slowResponseMs }),
   });
   const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
     const deadline = new LoadAwareDeadline(world, slowResponseMs);
-    const isRepeatable = repeatableMethods.includes(method);
+    const isIdempotent = repeatableMethods.includes(method);
     for (let attempt = 1; ; attempt += 1) {
       const closedConnections = openedConnections - Number(client.connected);
       const absenceAbort = new AbortController();
@@ -110,15 +110,15 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
         return (await client.request(method, { head, payload: noBytes }, options)).head;
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
-        const isLate = waitsIfSlow && isRepeatable && error.code === 'deadlineExceeded';
-        if (client.connected && !isLate) throw new UsageError(error.message);
+        const isRetryableTimeout = waitsIfSlow && isIdempotent && error.code === 'deadlineExceeded';
+        if (client.connected && !isRetryableTimeout) throw new UsageError(error.message);
         // If no connection was open during this attempt, the request was not sent.
-        const mayRepeat = isRepeatable || openedConnections === closedConnections;
+        const mayRetry = isIdempotent || openedConnections === closedConnections;
         const isClosed = error.code === 'canceled' && !absenceAbort.signal.aborted;
         if (!waitsIfSlow || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
           throw new NoSupervisor(cluster);
         }
-        if (!mayRepeat || (await deadline.hasPassed())) throw await notRespondingError(world);
+        if (!mayRetry || (await deadline.hasPassed())) throw await notRespondingError(world);
       } finally {
         absenceTimer.cancel();
       }

@@ -31,18 +31,18 @@ interface Command {
 /** Records a command for incident reports, before it is carried out. */
 export function recordCommand(tracer: Tracer, { action, targets, wholeNode, caller }: Command): void {
   const isHealing = action === 'start' || action === 'resume' || action === 'renew';
-  const isFault = caller?.commonName.startsWith('kubelab:chaos-') === true;
-  const requester = isFault ? 'chaos-0' : caller?.commonName;
+  const isFromChaosService = caller?.commonName.startsWith('kubelab:chaos-') === true;
+  const requester = isFromChaosService ? 'chaos-0' : caller?.commonName;
   const withPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
   const targetList = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
-    isFault && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureCauseOf(name);
+    isFromChaosService && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureCauseOf(name);
   tracer.recordStep({
     kind: isHealing ? 'command.mended' : 'command.given',
     subject: `command/${action}`,
     text: `${phrases[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,
     targets,
     ...(withPods ? { includesPods: true } : {}),
-    causes: isFault || isHealing ? targets.map(causeOf) : [],
+    causes: isFromChaosService || isHealing ? targets.map(causeOf) : [],
   });
 }

@@ -80,8 +80,8 @@ function downAdvice(downComponents: readonly DownComponent[], componentNames: re
   const containers = unique(
     downComponents.map(({ name, silence }) => (silence === 'gone' ? (machineNameOf(name) ?? name) : name)),
   );
-  const isOne = containers.length === 1;
-  const problem = `the ${isOne ? 'container' : 'containers'} ${containers.join(', ')} ${isOne ? 'is' : 'are'} not running`;
+  const isSingular = containers.length === 1;
+  const problem = `the ${isSingular ? 'container' : 'containers'} ${containers.join(', ')} ${isSingular ? 'is' : 'are'} not running`;
   const recreate = recreateCommand(containers, componentNames);
   // Docker binds a container to the ID of the machine whose network it shares. After that machine is
   // recreated, none of its components can start.
@@ -90,14 +90,14 @@ function downAdvice(downComponents: readonly DownComponent[], componentNames: re
   );
   if (emptyMachines.length > 0)
     return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreate}'`;
-  const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isOne ? 'it' : 'them'}`;
+  const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isSingular ? 'it' : 'them'}`;
   const exitedNames = downComponents.filter(({ silence }) => silence === 'ended').map(({ name }) => name);
-  const logs = exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
-  return `${problem}: ${startAdvice}${logs}. If a container was removed or has lost its network, run '${recreate}'`;
+  const logsAdvice = exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
+  return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed or has lost its network, run '${recreate}'`;
 }
 
 /** Returns the advice for a container that was reconnected to the network without its fixed IP address. */
-export function movedAdvice(name: string, componentNames: readonly string[]): string {
+export function addressChangedAdvice(name: string, componentNames: readonly string[]): string {
   const container = machineNameOf(name) ?? name;
   return `the container ${container} has an unexpected IP address: '${recreateCommand([container], componentNames)}' restores its address`;
 }

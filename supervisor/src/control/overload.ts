@@ -6,7 +6,7 @@ const overloadFactor = 3;
 const slowdownMax = 20;
 
 /** Returns the one-minute load average and the number of CPUs, or undefined without Linux's /proc. */
-async function machineLoad({ disk }: Pick<World, 'disk'>) {
+async function readMachineLoad({ disk }: Pick<World, 'disk'>) {
   const readText = async (path: string) => new TextDecoder().decode(await disk.readFile(path));
   try {
     const load = Number.parseFloat(await readText('/proc/loadavg')) || 0;
@@ -20,7 +20,7 @@ async function machineLoad({ disk }: Pick<World, 'disk'>) {
 
 /** Returns a text such as `the machine is overloaded (load 58 on 2 CPUs)`, or undefined if it is not. */
 export async function describeOverload(world: Pick<World, 'disk'>): Promise<string | undefined> {
-  const { load = 0, cpus = 1 } = (await machineLoad(world)) ?? {};
+  const { load = 0, cpus = 1 } = (await readMachineLoad(world)) ?? {};
   if (load < cpus * overloadFactor) return undefined;
   return `the machine is overloaded (load ${Math.round(load)} on ${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'})`;
 }
@@ -28,14 +28,14 @@ export async function describeOverload(world: Pick<World, 'disk'>): Promise<stri
 /** A deadline that grows with the machine's load: at a load of 10 on 2 CPUs, 20 s become 100 s. */
 export class LoadAwareDeadline {
   readonly #world: Pick<World, 'clock' | 'disk'>;
-  readonly #idleMachineMs: number;
+  readonly #baseTimeoutMs: number;
   #sinceMs: number;
   /** The highest factor seen, so that a falling load does not cut the wait short. */
   #slowdown = 1;
 
-  constructor(world: Pick<World, 'clock' | 'disk'>, idleMachineMs: number) {
+  constructor(world: Pick<World, 'clock' | 'disk'>, baseTimeoutMs: number) {
     this.#world = world;
-    this.#idleMachineMs = idleMachineMs;
+    this.#baseTimeoutMs = baseTimeoutMs;
     this.#sinceMs = world.clock.monotonicMs();
   }
 
@@ -46,9 +46,9 @@ export class LoadAwareDeadline {
 
   async hasPassed(): Promise<boolean> {
     const waitedMs = this.#world.clock.monotonicMs() - this.#sinceMs;
-    if (waitedMs <= this.#idleMachineMs * this.#slowdown) return false;
-    const { load = 0, cpus = 1 } = (await machineLoad(this.#world)) ?? {};
+    if (waitedMs <= this.#baseTimeoutMs * this.#slowdown) return false;
+    const { load = 0, cpus = 1 } = (await readMachineLoad(this.#world)) ?? {};
     this.#slowdown = Math.min(slowdownMax, Math.max(this.#slowdown, load / cpus));
-    return waitedMs > this.#idleMachineMs * this.#slowdown;
+    return waitedMs > this.#baseTimeoutMs * this.#slowdown;
   }
 }

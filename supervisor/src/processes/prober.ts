@@ -9,7 +9,7 @@ import type { ManagedProcess } from './managed-process.js';
 
 /** Queries components for their status over their debug service. */
 export interface Prober {
-  queryStatus(managed: ManagedProcess): Promise<ComponentStatus>;
+  queryStatus(component: ManagedProcess): Promise<ComponentStatus>;
   /** Closes the connection to a component that was removed. */
   disconnect(name: string): void;
   close(): void;
@@ -28,10 +28,10 @@ export function createProber(
     return client;
   };
   return {
-    queryStatus: async (managed) => {
-      const { spec } = managed;
+    queryStatus: async (component) => {
+      const { spec } = component;
       const reported =
-        managed.state === 'running'
+        component.state === 'running'
           ? await queryComponentStatus(context.world, spec, getClient(spec))
           : statusFrom(spec, undefined);
       // An expired certificate would explain why the component does not respond.
@@ -39,7 +39,7 @@ export function createProber(
         reported.state === 'unresponsive'
           ? await certificateExpiredAt(context.world, cluster, spec.name)
           : null;
-      return { ...withProcessState(managed, reported), certificateExpired: expiredAt };
+      return { ...withProcessState(component, reported), certificateExpired: expiredAt };
     },
     disconnect: (name) => {
       void clients.get(name)?.close();
@@ -52,19 +52,19 @@ export function createProber(
 }
 
 /** Builds a component's status from its readiness notification, without querying the component. */
-export function reportedStatus(managed: ManagedProcess): ComponentStatus {
+export function reportedStatus(component: ManagedProcess): ComponentStatus {
   return withProcessState(
-    managed,
-    statusFrom(managed.spec, { role: managed.readyRole, ready: managed.readyRole !== undefined }),
+    component,
+    statusFrom(component.spec, { role: component.readyRole, ready: component.readyRole !== undefined }),
   );
 }
 
-function withProcessState(managed: ManagedProcess, reported: ComponentStatus): ComponentStatus {
+function withProcessState(component: ManagedProcess, reported: ComponentStatus): ComponentStatus {
   return {
     ...reported,
-    pid: managed.pid ?? null,
-    state: managed.state === 'running' ? reported.state : managed.state,
-    restarts: managed.restarts,
-    lastError: managed.lastError ?? null,
+    pid: component.pid ?? null,
+    state: component.state === 'running' ? reported.state : component.state,
+    restarts: component.restarts,
+    lastError: component.lastError ?? null,
   };
 }

@@ -49,11 +49,11 @@ export class Processes implements InstanceDriver {
   /** Starts all processes, except new etcd members, which must first be added to the member list. */
   async startAll(): Promise<void> {
     const { own, dataDirectory } = this.#cluster;
-    const startIfAllowed = async (managed: ManagedProcess) => {
-      const { name, kind } = managed.spec;
+    const startIfAllowed = async (component: ManagedProcess) => {
+      const { name, kind } = component.spec;
       const isJoining = kind === 'etcd-raft' && own?.[name]?.phase === 'joining';
       if (!isJoining || (await this.#host.world.disk.exists(`${dataDirectory}/${name}/member.json`)))
-        await managed.start();
+        await component.start();
     };
     await Promise.all(this.all.map(startIfAllowed));
   }
@@ -68,16 +68,16 @@ export class Processes implements InstanceDriver {
     this.#cluster = cluster;
     const previousProcesses = this.all;
     this.#syncSpecs(components(cluster));
-    for (const managed of previousProcesses.filter(({ spec }) => !this.#processesByName.has(spec.name))) {
-      await managed.stop(stopGraceMs);
-      this.#prober.disconnect(managed.spec.name);
+    for (const component of previousProcesses.filter(({ spec }) => !this.#processesByName.has(spec.name))) {
+      await component.stop(stopGraceMs);
+      this.#prober.disconnect(component.spec.name);
     }
     this.#reconfigured(cluster);
   }
 
   async isReady(name: string): Promise<boolean> {
-    const managed = this.find(name);
-    return managed?.readyRole !== undefined && (await this.#prober.queryStatus(managed)).ready;
+    const component = this.find(name);
+    return component?.readyRole !== undefined && (await this.#prober.queryStatus(component)).ready;
   }
 
   async start(name: string): Promise<void> {
@@ -85,9 +85,9 @@ export class Processes implements InstanceDriver {
   }
 
   async stop(name: string): Promise<void> {
-    const managed = this.find(name);
-    await managed?.stop(stopGraceMs);
-    if (managed !== undefined) await this.killPodsOf(managed);
+    const component = this.find(name);
+    await component?.stop(stopGraceMs);
+    if (component !== undefined) await this.killPodsOf(component);
   }
 
   /**
@@ -105,10 +105,10 @@ export class Processes implements InstanceDriver {
   }
 
   /** Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components. */
-  async killPodsOf({ spec }: ManagedProcess, { keepsCuts = false } = {}): Promise<void> {
+  async killPodsOf({ spec }: ManagedProcess, { keepsCuts: keepsPartitions = false } = {}): Promise<void> {
     if (spec.kind !== 'kubelet') return;
     const dataDirectory = `${this.#cluster.dataDirectory}/${spec.name}`;
-    const problem = await stopAllPods(this.#host.world, { dataDirectory, keepsCuts });
+    const problem = await stopAllPods(this.#host.world, { dataDirectory, keepsPartitions });
     if (problem !== undefined) this.#host.log.warn({ dataDirectory }, problem);
   }
 
@@ -120,9 +120,9 @@ export class Processes implements InstanceDriver {
 
   #syncSpecs(specs: readonly ComponentSpec[]): void {
     const entries = specs.map((spec) => {
-      const managed = this.#processesByName.get(spec.name) ?? new ManagedProcess(this.#host, spec);
-      managed.spec = spec;
-      return [spec.name, managed] as const;
+      const component = this.#processesByName.get(spec.name) ?? new ManagedProcess(this.#host, spec);
+      component.spec = spec;
+      return [spec.name, component] as const;
     });
     this.#processesByName = new Map(entries);
   }

@@ -75,9 +75,9 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   });
 
   const status = async () => {
-    const now = await queryClusterStatus(processes, prober);
+    const currentStatus = await queryClusterStatus(processes, prober);
     const { pidNamespace } = options;
-    return pidNamespace === undefined ? now : { ...now, pidNamespace };
+    return pidNamespace === undefined ? currentStatus : { ...currentStatus, pidNamespace };
   };
   const shutdown = () => {
     stopped ??= stopEverything().finally(resolveDone);
@@ -86,12 +86,12 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   const stopEverything = async () => {
     await reconfigurer.stop();
     await stopInOrder(context.world, processes.all);
-    await Promise.all(processes.all.map((managed) => processes.killPodsOf(managed)));
+    await Promise.all(processes.all.map((component) => processes.killPodsOf(component)));
     prober.close();
     await server.close(0);
     if (usesHostNetwork) await releaseRanges(context.world, cluster);
   };
-  const reconfigurer = startReconfigurer({ context, tls, cluster, machinery: processes });
+  const reconfigurer = startReconfigurer({ context, tls, cluster, driver: processes });
   const service = supervisorService(context, {
     get specs() {
       return processes.all.map(({ spec }) => spec);
@@ -102,13 +102,13 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     progress: progress.nextStatus,
     control: async (names, action, wholeNode) => {
       const targets = names.flatMap((name) => processes.find(name) ?? []);
-      const previousStates = targets.map((managed) => managed.state);
+      const previousStates = targets.map((component) => component.state);
       await applyAction({ processes, host }, targets, action, wholeNode);
       return previousStates;
     },
     resumePods: async (name) => {
-      const managed = processes.find(name);
-      if (managed !== undefined) await processes.freezerOf(managed)?.resumeNode();
+      const component = processes.find(name);
+      if (component !== undefined) await processes.freezerOf(component)?.resumeNode();
     },
     // The response is sent first, because closing the server would cut it off.
     shutdown: () => void host.world.timers.setTimeout(() => void shutdown(), 50),
@@ -157,32 +157,32 @@ async function applyAction(
   action: ControlAction,
   wholeNode: boolean,
 ): Promise<void> {
-  for (const managed of targets) {
+  for (const component of targets) {
     switch (action) {
       case 'kill':
-        managed.kill({ stayDown: wholeNode });
+        component.kill({ stayDown: wholeNode });
         break;
       case 'pause':
-        managed.pause();
-        if (wholeNode) await dependencies.processes.freezerOf(managed)?.pauseNode();
+        component.pause();
+        if (wholeNode) await dependencies.processes.freezerOf(component)?.pauseNode();
         break;
       case 'resume':
-        await dependencies.processes.freezerOf(managed)?.resumeNode();
-        managed.resume();
+        await dependencies.processes.freezerOf(component)?.resumeNode();
+        component.resume();
         break;
       case 'restart':
-        await managed.stop(stopGraceMs);
-        await managed.start();
+        await component.stop(stopGraceMs);
+        await component.start();
         break;
       case 'stop':
-        await managed.stop(stopGraceMs);
+        await component.stop(stopGraceMs);
         break;
       case 'start':
-        await managed.start();
+        await component.start();
         break;
       case 'renew':
       case 'expire':
-        await restartWithNewCertificate(dependencies, managed, action === 'expire');
+        await restartWithNewCertificate(dependencies, component, action === 'expire');
         break;
       default:
         action satisfies never;
@@ -190,7 +190,7 @@ async function applyAction(
   }
   // Stopping a whole node also kills its pods. Stopping only the kubelet does not.
   if (!wholeNode || (action !== 'kill' && action !== 'stop')) return;
-  for (const managed of targets) await dependencies.processes.killPodsOf(managed, { keepsCuts: true });
+  for (const component of targets) await dependencies.processes.killPodsOf(component, { keepsCuts: true });
 }
 
 /**
@@ -199,20 +199,20 @@ async function applyAction(
  */
 async function restartWithNewCertificate(
   { host, processes }: ControlDependencies,
-  managed: ManagedProcess,
+  component: ManagedProcess,
   expired: boolean,
 ): Promise<void> {
-  const wasStopped = managed.state === 'stopped';
-  await managed.stop(stopGraceMs);
+  const wasStopped = component.state === 'stopped';
+  await component.stop(stopGraceMs);
   try {
-    await replaceCertificate(host.world, processes.cluster, { name: managed.spec.name, expired });
+    await replaceCertificate(host.world, processes.cluster, { name: component.spec.name, expired });
   } finally {
-    if (!wasStopped) await managed.start();
+    if (!wasStopped) await component.start();
   }
 }
 
 async function queryClusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
-  const statuses = await Promise.all(processes.all.map((managed) => prober.queryStatus(managed)));
+  const statuses = await Promise.all(processes.all.map((component) => prober.queryStatus(component)));
   return {
     ready: statuses.every((component) => component.ready),
     api: apiUrl(processes.cluster),

@@ -5,7 +5,7 @@ export {
   beginChange,
   completePhase,
   instanceNumbers,
-  namesIn,
+  instanceNames,
   resizedNumbers,
   type TopologyOptions,
   withKind,

@@ -30,10 +30,10 @@ interface Store {
 async function withStore<T>(dependencies: StepDependencies, use: (store: Store) => Promise<T>): Promise<T> {
   const specs = components(dependencies.cluster()).filter(({ kind }) => kind === 'etcd-raft');
   const client = connectMembers(dependencies.context, dependencies.tls, specs);
-  const isSelf = ({ name }: { readonly name: string }) => name === dependencies.name;
+  const isTarget = ({ name }: { readonly name: string }) => name === dependencies.name;
   try {
     const members = await client.list();
-    return await use({ client, members, self: members.find(isSelf), address: specs.find(isSelf) });
+    return await use({ client, members, self: members.find(isTarget), address: specs.find(isTarget) });
   } finally {
     await client.close();
   }
@@ -81,7 +81,7 @@ export function promote(dependencies: StepDependencies): Step {
  * Removes the member from etcd. A leader first transfers its leadership, so that etcd need not wait for an
  * election timeout.
  */
-export function leaveStore(dependencies: StepDependencies): Step {
+export function removeMemberStep(dependencies: StepDependencies): Step {
   return {
     text: `remove ${dependencies.name} from the etcd cluster`,
     run: () =>

@@ -42,31 +42,31 @@ export function connectMembers(
   tls: TlsMaterial,
   addresses: readonly MemberAddress[],
 ): StoreMembers {
-  const links = addresses.map((member) => {
+  const connections = addresses.map((member) => {
     const client = dialWire(context, { addresses: [member.listen], tls, to: member.name });
     const call = async (method: string, head: object, deadlineMs: number) =>
       (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
     return { ...member, client, call };
   });
-  const statusOf = async (link: (typeof links)[number]) => {
-    const status = await link.call('store.status', {}, responseTimeoutMs).catch((error: unknown) => {
+  const statusOf = async (connection: (typeof connections)[number]) => {
+    const status = await connection.call('store.status', {}, responseTimeoutMs).catch((error: unknown) => {
       if (!(error instanceof WireError)) throw error;
     });
     const { role, leader = '', raftTerm } = isRecord(status) ? status : {};
-    return { link, isHealthy: leader !== '', leadsInTerm: role === 'leader' ? Number(raftTerm) : 0 };
+    return { connection, isHealthy: leader !== '', leadsInTerm: role === 'leader' ? Number(raftTerm) : 0 };
   };
-  let leader: (typeof links)[number] | undefined;
+  let leaderConnection: (typeof connections)[number] | undefined;
   const pollMembers = async () => {
-    const statuses = await Promise.all(links.map(statusOf));
-    leader = statuses
-      .filter(({ leadsInTerm }) => leadsInTerm > 0)
-      .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.link;
+    const statuses = await Promise.all(connections.map(statusOf));
+    leaderConnection = statuses
+      .filter(({ leadsInTerm: leaderTerm }) => leaderTerm > 0)
+      .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.connection;
     return statuses;
   };
   const callLeader = async (method: string, head: object) => {
-    if (leader === undefined) await pollMembers();
-    if (leader === undefined) throw new WireError('unavailable', 'etcd has no leader');
-    return leader.call(method, head, changeTimeoutMs);
+    if (leaderConnection === undefined) await pollMembers();
+    if (leaderConnection === undefined) throw new WireError('unavailable', 'etcd has no leader');
+    return leaderConnection.call(method, head, changeTimeoutMs);
   };
   return {
     list: async () => {
@@ -74,9 +74,9 @@ export function connectMembers(
       const head = await callLeader('store.memberList', {});
       const members: Member[] = isRecord(head) && Array.isArray(head.members) ? head.members : [];
       return members.map(({ id, isLearner, peerUrls }) => {
-        const memberStatus = statuses.find(({ link }) => peerUrls.includes(urlOf(link)));
-        const name = memberStatus?.link.name ?? peerUrls.join(',');
-        const isLeader = memberStatus !== undefined && memberStatus.link === leader;
+        const memberStatus = statuses.find(({ connection }) => peerUrls.includes(urlOf(connection)));
+        const name = memberStatus?.connection.name ?? peerUrls.join(',');
+        const isLeader = memberStatus !== undefined && memberStatus.connection === leaderConnection;
         return { id, name, isLearner, isLeader, isHealthy: memberStatus?.isHealthy === true };
       });
     },
@@ -84,6 +84,6 @@ export function connectMembers(
     promote: async (id) => void (await callLeader('store.memberPromote', { id })),
     remove: async (id) => void (await callLeader('store.memberRemove', { id })),
     moveLeader: async (id) => void (await callLeader('store.moveLeader', { id })),
-    close: async () => void (await Promise.all(links.map(({ client }) => client.close()))),
+    close: async () => void (await Promise.all(connections.map(({ client }) => client.close()))),
   };
 }

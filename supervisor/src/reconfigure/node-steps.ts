@@ -40,10 +40,10 @@ async function podsOn(client: Client, nodeName: string): Promise<Pod[]> {
 
 async function volumesOn(client: Client, nodeName: string): Promise<PersistentVolume[]> {
   const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
-  return items.filter(isLocallyProvisioned).filter((volume) => isOnlyOn(volume, nodeName));
+  return items.filter(isLocallyProvisioned).filter((volume) => isPinnedToNode(volume, nodeName));
 }
 
-function isOnlyOn({ spec }: PersistentVolume, nodeName: string): boolean {
+function isPinnedToNode({ spec }: PersistentVolume, nodeName: string): boolean {
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   return (
     terms.length > 0 &&
@@ -86,20 +86,20 @@ export function refuseNodeRemoval(dependencies: StepDependencies): Promise<strin
  * The supervisor labels the node, because a kubelet sets labels only at registration, and may not set labels
  * such as `node-role.kubernetes.io/worker`.
  */
-export function labelNode(dependencies: StepDependencies): Step {
+export function labelNodeStep(dependencies: StepDependencies): Step {
   const { name } = dependencies;
-  const label = async (client: Client) => {
+  const applyLabels = async (client: Client) => {
     const nodes = client.for<Node>(nodeKind);
     const patch = labelsAndTaintsPatch(await nodes.get(undefined, name), dependencies.cluster().own?.[name]);
     if (patch !== undefined) await nodes.patch({ name }, 'merge', patch);
     return undefined;
   };
-  return { text: `set the labels and taints of ${name}`, run: () => withApi(dependencies, label) };
+  return { text: `set the labels and taints of ${name}`, run: () => withApi(dependencies, applyLabels) };
 }
 
 /** Like `kubectl drain --ignore-daemonsets --delete-emptydir-data`. With force, pods are deleted instead. */
 export function drainStep(dependencies: StepDependencies): Step {
-  const { name, machinery } = dependencies;
+  const { name, driver } = dependencies;
   const { clock } = dependencies.context.world;
   let giveUpAtMs = Number.POSITIVE_INFINITY;
   const evictAll = async (client: Client) => {
@@ -118,7 +118,7 @@ export function drainStep(dependencies: StepDependencies): Step {
     // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if
     // the kubelet is down, because no pod would be reported as terminated.
     const terminating = pods.filter((pod) => !isFinished(pod));
-    if (terminating.length === 0 || clock.monotonicMs() > giveUpAtMs || !(await machinery.isReady(name)))
+    if (terminating.length === 0 || clock.monotonicMs() > giveUpAtMs || !(await driver.isReady(name)))
       return undefined;
     return `pods are terminating: ${formatNames(terminating.map(keyOf))}`;
   };
@@ -158,12 +158,12 @@ export function deleteNodeStep(dependencies: StepDependencies): Step {
  * without warning about data loss.
  */
 export function eraseNodeStep(dependencies: StepDependencies): Step {
-  const { name, machinery } = dependencies;
+  const { name, driver } = dependencies;
   const run = async () => {
     const volumes = dependencies.deletesVolumes()
       ? await withApi(dependencies, (client) => volumesOn(client, name))
       : [];
-    await machinery.erase(
+    await driver.erase(
       name,
       volumes.map(({ metadata }) => metadata.name),
     );

@@ -16,7 +16,7 @@ export interface ReconfigurerOptions {
   readonly tls: TlsMaterial;
   /** The stored topology. Unfinished changes in it are continued. */
   readonly cluster: ClusterOptions;
-  readonly machinery: InstanceDriver;
+  readonly driver: InstanceDriver;
 }
 
 /** Applies changes to a cluster's topology (control/reconfigure-contract.ts). */
@@ -71,7 +71,7 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   startInstance(name: string): Promise<void> {
-    return this.#options.machinery.start(name);
+    return this.#options.driver.start(name);
   }
 
   progress(name: string): ChangeProgress {
@@ -104,15 +104,15 @@ export class Reconfigurer implements Reconfiguration {
 
   async #saveTopology(cluster: ClusterOptions): Promise<void> {
     if (this.#isStopped) throw new Error('the cluster is shutting down');
-    await this.#options.machinery.apply(cluster);
+    await this.#options.driver.apply(cluster);
     this.#cluster = cluster;
   }
 
   #dependenciesOf(name: string): StepDependencies {
-    const { context, tls, machinery } = this.#options;
+    const { context, tls, driver } = this.#options;
     const isForced = () => this.#forcedRemovals.has(name);
     const deletesVolumes = () => this.#forcedRemovals.get(name)?.deletesVolumes === true;
-    return { name, context, tls, machinery, isForced, deletesVolumes, cluster: () => this.#cluster };
+    return { name, context, tls, driver, isForced, deletesVolumes, cluster: () => this.#cluster };
   }
 
   #startPendingChanges(): void {
@@ -124,7 +124,7 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   async #runChange(name: string): Promise<void> {
-    const isMember = parseInstanceName(name)?.description.kind === 'etcd-raft';
+    const isEtcdMember = parseInstanceName(name)?.description.kind === 'etcd-raft';
     const startedSteps: string[] = [];
     const reportProgress = (waitsFor?: string) =>
       this.#progress.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });
@@ -138,7 +138,7 @@ export class Reconfigurer implements Reconfiguration {
         startedSteps.push(step.text);
         this.#options.context.telemetry.log.info({ name, phase }, step.text);
         await this.#retryUntilDone(
-          isMember ? () => this.#serializeMemberStep(step.run) : step.run,
+          isEtcdMember ? () => this.#serializeMemberStep(step.run) : step.run,
           isPhaseCurrent,
           reportProgress,
         );

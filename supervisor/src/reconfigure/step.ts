@@ -22,7 +22,7 @@ export interface StepDependencies {
   readonly name: string;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
-  readonly machinery: InstanceDriver;
+  readonly driver: InstanceDriver;
   /** Returns the current topology. */
   cluster(): ClusterOptions;
   isForced(): boolean;

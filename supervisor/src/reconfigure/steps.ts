@@ -1,9 +1,9 @@
-import { type InstanceSettings, parseInstanceName, namesOnNode } from '@kubelab/topology';
+import { type InstanceSettings, parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
 import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reconfigure-contract.js';
-import { addLearnerStep, leaveStore, promote, refuseMemberChange } from './member-steps.js';
-import { deleteNodeStep, drainStep, eraseNodeStep, labelNode, refuseNodeRemoval } from './node-steps.js';
+import { addLearnerStep, removeMemberStep, promote, refuseMemberChange } from './member-steps.js';
+import { deleteNodeStep, drainStep, eraseNodeStep, labelNodeStep, refuseNodeRemoval } from './node-steps.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
@@ -16,16 +16,16 @@ export async function refuseChange(
   dependencies: StepDependencies,
   change: Change,
 ): Promise<string | undefined> {
-  const { name, machinery } = dependencies;
+  const { name, driver } = dependencies;
   const kind = kindOf(name);
   if (kind === 'etcd-raft') return refuseMemberChange(dependencies);
   if (change.action !== 'remove' || change.force) return undefined;
   if (kind === 'kubelet') return refuseNodeRemoval(dependencies);
-  if (kind !== 'apiserver' || !(await machinery.isReady(name))) return undefined;
+  if (kind !== 'apiserver' || !(await driver.isReady(name))) return undefined;
   const otherApiservers = components(dependencies.cluster()).filter(
     (spec) => spec.kind === kind && spec.name !== name,
   );
-  const readyStates = await Promise.all(otherApiservers.map((spec) => machinery.isReady(spec.name)));
+  const readyStates = await Promise.all(otherApiservers.map((spec) => driver.isReady(spec.name)));
   return readyStates.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
 }
 
@@ -37,39 +37,39 @@ export function stepsOf(
   const kind = kindOf(dependencies.name);
   if (phase === 'joining') {
     if (kind === 'etcd-raft') return [addLearnerStep(dependencies), createStartStep(dependencies), promote(dependencies)];
-    return kind === 'kubelet' ? [createStartStep(dependencies), labelNode(dependencies)] : [createStartStep(dependencies)];
+    return kind === 'kubelet' ? [createStartStep(dependencies), labelNodeStep(dependencies)] : [createStartStep(dependencies)];
   }
   const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft')
-    return [notifyClients(dependencies), leaveStore(dependencies), stopStep, createEraseStep(dependencies)];
+    return [createPeerReloadStep(dependencies), removeMemberStep(dependencies), stopStep, createEraseStep(dependencies)];
   if (kind === 'kubelet')
     return [drainStep(dependencies), stopStep, deleteNodeStep(dependencies), eraseNodeStep(dependencies)];
-  return kind === 'apiserver' ? [notifyClients(dependencies), stopStep] : [stopStep];
+  return kind === 'apiserver' ? [createPeerReloadStep(dependencies), stopStep] : [stopStep];
 }
 
 /** Returns the instance, and for a node also its kube-proxy. */
-function namesOf({ name, cluster }: StepDependencies): string[] {
+function affectedNames({ name, cluster }: StepDependencies): string[] {
   const instance = parseInstanceName(name);
-  const colocatedNames = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
+  const colocatedNames = instance?.description.kind === 'kubelet' ? instanceNamesOnNode(instance.index) : [name];
   return components(cluster()).flatMap((spec) => (colocatedNames.includes(spec.name) ? [spec.name] : []));
 }
 
 function createStartStep(dependencies: StepDependencies): Step {
-  const { machinery } = dependencies;
-  const names = namesOf(dependencies);
+  const { driver } = dependencies;
+  const names = affectedNames(dependencies);
   let isStarted = false;
   return {
     text: `start ${names.join(' and ')}`,
     run: async () => {
-      if (!isStarted) await Promise.all(names.map((name) => machinery.start(name)));
+      if (!isStarted) await Promise.all(names.map((name) => driver.start(name)));
       isStarted = true;
-      for (const name of names) if (!(await machinery.isReady(name))) return `${name} is not ready`;
+      for (const name of names) if (!(await driver.isReady(name))) return `${name} is not ready`;
       return undefined;
     },
   };
 }
 
-function notifyClients({ name, context }: StepDependencies): Step {
+function createPeerReloadStep({ name, context }: StepDependencies): Step {
   return {
     text: `switch the clients of ${name} to the other instances`,
     run: () => context.world.timers.sleep(peerReloadMs).then(() => undefined),
@@ -77,7 +77,7 @@ function notifyClients({ name, context }: StepDependencies): Step {
 }
 
 function stop(dependencies: StepDependencies, action: 'remove' | 'replace'): Step {
-  const targets = namesOf(dependencies);
+  const targets = affectedNames(dependencies);
   let isRecorded = false;
   return {
     text: `stop ${targets.join(' and ')}`,
@@ -85,12 +85,12 @@ function stop(dependencies: StepDependencies, action: 'remove' | 'replace'): Ste
       if (!isRecorded)
         recordCommand(dependencies.context.telemetry.tracer, { action, targets, wholeNode: false });
       isRecorded = true;
-      for (const name of targets) await dependencies.machinery.stop(name);
+      for (const name of targets) await dependencies.driver.stop(name);
       return undefined;
     },
   };
 }
 
-function createEraseStep({ name, machinery }: StepDependencies): Step {
-  return { text: `delete the data of ${name}`, run: () => machinery.erase(name).then(() => undefined) };
+function createEraseStep({ name, driver }: StepDependencies): Step {
+  return { text: `delete the data of ${name}`, run: () => driver.erase(name).then(() => undefined) };
 }

@@ -22,7 +22,7 @@ export function instanceNumbers(cluster: TopologyOptions, kind: string): readonl
   return instanceNumbersOf(topologyOf(cluster), descriptionOf(kind));
 }
 
-export function namesIn(cluster: TopologyOptions, kind: string): string[] {
+export function instanceNames(cluster: TopologyOptions, kind: string): string[] {
   return instanceNumbers(cluster, kind).map((number) => nameOf(descriptionOf(kind), number));
 }
 
@@ -99,7 +99,7 @@ export function resizedNumbers(cluster: TopologyOptions, kind: string, count: nu
  * from the list of members, so it would differ once the list changes.
  */
 export function withoutEtcdBootstrap<T extends TopologyOptions>(cluster: T): T {
-  return namesIn(cluster, 'etcd-raft').reduce(
+  return instanceNames(cluster, 'etcd-raft').reduce(
     (nextCluster, name) => withSettings(nextCluster, name, { ...nextCluster.own?.[name], joins: true }),
     cluster,
   );
@@ -117,7 +117,7 @@ export function beginChange(cluster: ClusterOptions, change: Change): StartedCha
   const started = change.action === 'add' ? beginAddition(cluster, kind, change.own) : remove(cluster, kind, change);
   if (kind !== 'etcd-raft') return started;
   // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
-  const changingMember = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
+  const changingMember = instanceNames(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
   if (changingMember !== undefined && change.action === 'add')
     throw new UsageError(
       `members are added one at a time, and ${changingMember} is still ${cluster.own?.[changingMember]?.phase}; 'kubelab status' shows what it is waiting for`,
@@ -149,10 +149,10 @@ function beginAddition(cluster: ClusterOptions, kind: string, settings: Instance
 
 function addOmittedKind(cluster: ClusterOptions, kind: string): StartedChange {
   const nextCluster = withKind(cluster, kind);
-  const names = namesIn(nextCluster, kind);
+  const names = instanceNames(nextCluster, kind);
   if (instanceNumbers(cluster, kind).length > 0 || names.length === 0)
     throw new UsageError(`${kind} can only be added to a cluster that was started with '--without ${kind}'`);
-  return { cluster: names.reduce((joined, name) => withPhase(joined, name, 'joining'), nextCluster), names };
+  return { cluster: names.reduce((updatedCluster, name) => withPhase(updatedCluster, name, 'joining'), nextCluster), names };
 }
 
 function remove(
@@ -169,7 +169,7 @@ function remove(
       `only ${removableKinds} can be removed; 'kubelab stop ${name}' stops ${name} without removing it`,
     );
   }
-  const staying = namesIn(cluster, kind).filter(
+  const staying = instanceNames(cluster, kind).filter(
     (other) => other !== name && cluster.own?.[other]?.phase === undefined,
   );
   if (staying.length < scaling.min) {

@@ -40,7 +40,7 @@ export type ToOutside =
   | { readonly type: 'publish'; readonly address: PublishedAddress };
 
 /** For example `127.0.0.1:30053/UDP`. TCP addresses have no suffix. */
-export const keyOf = ({ host, port, protocol }: PublishedAddress) =>
+export const addressKey = ({ host, port, protocol }: PublishedAddress) =>
   `${host}:${port}${protocol === 'UDP' ? '/UDP' : ''}`;
 
 /**

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
-import { nodeNames } from '@kubelab/kubelet';
+import { nodeResourceNames } from '@kubelab/kubelet';
 
 /**
  * Limits of containers need cgroups(7), and an ordinary user can only use cgroups that are delegated to them:
@@ -24,7 +24,7 @@ const v1Controllers = ['cpu', 'cpuacct', 'memory', 'pids'];
 
 /** Returns the folders of a group: one in version 2, one for each controller in version 1. */
 function cgroupFolders(group: string): string[] {
-  return isUnified()
+  return isCgroupV2()
     ? [`${mountPoint}${group}`]
     : v1Controllers.map((controller) => `${mountPoint}/${controller}${group}`);
 }
@@ -32,7 +32,7 @@ function cgroupFolders(group: string): string[] {
 /** Returns the group of a process, or undefined if it is outside of this cgroup namespace. */
 async function readCgroup(pid: number | 'self'): Promise<string | undefined> {
   // `0::/user.slice/x.scope`, or in version 1 `4:memory:/x`. Version 1 has the line `0::` for other purposes.
-  const linePattern = isUnified() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
+  const linePattern = isCgroupV2() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
   const [, group] = linePattern.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')) ?? [];
   return group === undefined || group.includes('/..') ? undefined : group.replace(/\/$/, '');
 }
@@ -59,7 +59,7 @@ export async function assignCgroup(
 ): Promise<(() => Promise<void>) | undefined> {
   const currentCgroup = await readCgroup(pid);
   if (currentCgroup === undefined) return undefined;
-  const name = nodeNames(dataDirectory).cgroup;
+  const name = nodeResourceNames(dataDirectory).cgroup;
   for (const group of parentsFor(currentCgroup, isRoot)) {
     if (!cgroupExists(group)) continue;
     const clusterCgroup = `${group}/${name}`;
@@ -67,13 +67,13 @@ export async function assignCgroup(
     try {
       for (const folder of cgroupFolders(clusterCgroup))
         await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
-      await move(pid, `${clusterCgroup}/${componentsGroup}`);
+      await moveProcess(pid, `${clusterCgroup}/${componentsGroup}`);
       // Fails if the group has other processes, for example the current process.
-      if (isUnified()) await enableControllers(`${mountPoint}${group}`);
+      if (isCgroupV2()) await enableControllers(`${mountPoint}${group}`);
       await prioritizeComponents(clusterCgroup);
       return remove;
     } catch {
-      await move(pid, currentCgroup).catch(() => undefined); // The first move may have failed too.
+      await moveProcess(pid, currentCgroup).catch(() => undefined); // The first move may have failed too.
       await remove();
     }
   }
@@ -82,25 +82,25 @@ export async function assignCgroup(
 
 /** Weights only count between sibling cgroups, so the cluster's share of the machine does not change. */
 async function prioritizeComponents(clusterCgroup: string): Promise<void> {
-  if (isUnified()) await enableControllers(`${mountPoint}${clusterCgroup}`);
-  const { file, normal } = isUnified()
+  if (isCgroupV2()) await enableControllers(`${mountPoint}${clusterCgroup}`);
+  const { file, normal: defaultWeight } = isCgroupV2()
     ? { file: 'cpu.weight', normal: 100 }
     : { file: 'cpu.shares', normal: 1024 };
   for (const folder of cgroupFolders(`${clusterCgroup}/${componentsGroup}`)) {
     if (existsSync(`${folder}/${file}`))
-      await writeFile(`${folder}/${file}`, String(normal * componentsWeight));
+      await writeFile(`${folder}/${file}`, String(defaultWeight * componentsWeight));
   }
 }
 
 /** Removes the group that a killed cluster has left, if it was started from the group of this process. */
 export async function removeStaleCgroup({ dataDirectory, isRoot }: CgroupOwner): Promise<void> {
   for (const group of parentsFor((await readCgroup('self')) ?? '', isRoot))
-    await removeEverywhere(`${group}/${nodeNames(dataDirectory).cgroup}`);
+    await removeEverywhere(`${group}/${nodeResourceNames(dataDirectory).cgroup}`);
 }
 
 /** With cgroup v1, runc running as root creates cgroups in all hierarchies. */
 async function removeEverywhere(group: string): Promise<void> {
-  const hierarchies = isUnified() ? ['.'] : await readdir(mountPoint).catch(() => []);
+  const hierarchies = isCgroupV2() ? ['.'] : await readdir(mountPoint).catch(() => []);
   for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
 }
 
@@ -116,7 +116,7 @@ function cgroupExists(group: string): boolean {
   return cgroupFolders(group).every((folder) => existsSync(`${folder}/cgroup.procs`));
 }
 
-async function move(pid: number, group: string): Promise<void> {
+async function moveProcess(pid: number, group: string): Promise<void> {
   for (const folder of cgroupFolders(group)) await writeFile(`${folder}/cgroup.procs`, String(pid));
 }
 
@@ -133,4 +133,4 @@ async function removeGroup(folder: string): Promise<void> {
   await rmdir(folder).catch(() => undefined);
 }
 
-const isUnified = () => existsSync(`${mountPoint}/cgroup.controllers`);
+const isCgroupV2 = () => existsSync(`${mountPoint}/cgroup.controllers`);

@@ -1,7 +1,7 @@
 import type { Socket as UdpSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
 
-const lengthBytes = 2;
+const prefixBytes = 2;
 
 /**
  * Passes datagrams between a connected UDP socket and a stream, in which each datagram has a two-byte length
@@ -12,17 +12,17 @@ export function relayDatagrams(stream: Socket, udp: UdpSocket): void {
   let pendingBytes: Buffer = Buffer.alloc(0);
   stream.on('data', (data: Buffer) => {
     pendingBytes = Buffer.concat([pendingBytes, data]);
-    while (pendingBytes.length >= lengthBytes && pendingBytes.length >= lengthBytes + pendingBytes.readUInt16BE()) {
-      const datagramEnd = lengthBytes + pendingBytes.readUInt16BE();
-      udp.send(pendingBytes.subarray(lengthBytes, datagramEnd));
+    while (pendingBytes.length >= prefixBytes && pendingBytes.length >= prefixBytes + pendingBytes.readUInt16BE()) {
+      const datagramEnd = prefixBytes + pendingBytes.readUInt16BE();
+      udp.send(pendingBytes.subarray(prefixBytes, datagramEnd));
       pendingBytes = pendingBytes.subarray(datagramEnd);
     }
   });
   udp.on('message', (message) => {
     if (stream.writableNeedDrain) return;
-    const length = Buffer.alloc(lengthBytes);
-    length.writeUInt16BE(message.length);
-    stream.write(Buffer.concat([length, message]));
+    const lengthPrefix = Buffer.alloc(prefixBytes);
+    lengthPrefix.writeUInt16BE(message.length);
+    stream.write(Buffer.concat([lengthPrefix, message]));
   });
   // The other machine has refused a datagram.
   udp.on('error', () => stream.destroy());

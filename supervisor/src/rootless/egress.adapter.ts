@@ -51,13 +51,13 @@ export async function serveEgress(socketPath: string, ranges: readonly string[] 
   server.on('connect', (request, client: Socket, head) => handleConnect(request, client, head, ranges));
   await rm(socketPath, { force: true });
   // The umask makes the socket private from the start, because listen() creates it synchronously.
-  const mask = process.umask(0o177);
-  const listening = new Promise<void>((resolve, reject) => {
+  const previousUmask = process.umask(0o177);
+  const listenResult = new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(socketPath, resolve);
   });
-  process.umask(mask);
-  await listening;
+  process.umask(previousUmask);
+  await listenResult;
   surviveAcceptErrors(server);
   return {
     close: async () => {
@@ -114,8 +114,8 @@ function handleConnect(
   }
   if (head.length > 0) client.unshift(head);
   if (isInCluster(target, ranges)) client.end(errorResponse('502 EHOSTUNREACH'));
-  else if (request.headers['kubelab-protocol'] === 'UDP') openUdp(client, target);
-  else openTcp(client, target);
+  else if (request.headers['kubelab-protocol'] === 'UDP') openUdpTunnel(client, target);
+  else openTcpTunnel(client, target);
 }
 
 const establishedResponse = 'HTTP/1.1 200 Connection established\r\n\r\n';
@@ -123,7 +123,7 @@ const errorResponse = (status: string) => `HTTP/1.1 ${status}\r\nconnection: clo
 const statusOf = ({ code = '' }: NodeJS.ErrnoException) =>
   `502 ${/^[A-Z_]+$/.test(code) ? code : 'Bad Gateway'}`;
 
-function openUdp(client: Socket, { host, port }: Address): void {
+function openUdpTunnel(client: Socket, { host, port }: Address): void {
   const udp = createSocket(host.includes(':') ? 'udp6' : 'udp4');
   const onError = (error: Error) => void client.end(errorResponse(statusOf(error))).resume();
   client.once('close', () => udp.close());
@@ -137,7 +137,7 @@ function openUdp(client: Socket, { host, port }: Address): void {
   udp.connect(port, host);
 }
 
-function openTcp(client: Socket, target: Address): void {
+function openTcpTunnel(client: Socket, target: Address): void {
   const server = connect({
     ...target,
     allowHalfOpen: true,

@@ -4,14 +4,14 @@ import type { Duplex } from 'node:stream';
 import { UsageError } from '@kubelab/terminal';
 import { assetPath } from './assets.js';
 import { bundledUnsharePath, systemPath } from './contract.js';
-import { findIdMappings, type Ids, mapIds } from './ids.adapter.js';
+import { findIdMappings, type IdMappings, mapIds } from './ids.adapter.js';
 
-export interface InsideOptions {
+export interface NamespaceSpawnOptions {
   /**
    * The UID and GID mappings of a new user namespace. If undefined, no user namespace is created, which
    * requires root.
    */
-  readonly ids: Ids | undefined;
+  readonly idMappings: IdMappings | undefined;
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly workingDirectory: string;
@@ -35,23 +35,23 @@ export interface InsideOptions {
  * the command and exits with the same exit code. The command has an IPC channel to this process. Rejects with
  * UsageError.
  */
-export async function spawnInNamespaces(options: InsideOptions): Promise<ChildProcess> {
-  const { ids, env, workingDirectory, outputPath } = options;
+export async function spawnInNamespaces(options: NamespaceSpawnOptions): Promise<ChildProcess> {
+  const { idMappings, env, workingDirectory, outputPath } = options;
   const [program = '', ...args] = buildCommandLine(options);
-  const output = outputPath === undefined ? undefined : openSync(outputPath, 'a', 0o600);
-  const sink = output ?? 'ignore';
+  const outputFd = outputPath === undefined ? undefined : openSync(outputPath, 'a', 0o600);
+  const sink = outputFd ?? 'ignore';
   const child = spawn(program, args, {
     cwd: workingDirectory,
     env: { ...env, PATH: `${env.PATH ?? ''}:${systemPath}` },
     detached: true, // Ctrl-C at the terminal reaches only this process, which ends the cluster gracefully.
     stdio: ['ignore', sink, sink, 'ipc', 'pipe'],
   });
-  if (output !== undefined) closeSync(output);
+  if (outputFd !== undefined) closeSync(outputFd);
   const handshakePipe = child.stdio[4] as Duplex;
   handshakePipe.on('error', () => undefined); // The child exited; `waitForNamespaces` rejects.
   await waitForNamespaces(child, handshakePipe);
   try {
-    if (ids !== undefined) await mapIds(child.pid ?? 0, ids);
+    if (idMappings !== undefined) await mapIds(child.pid ?? 0, idMappings);
   } catch (error) {
     child.kill('SIGKILL');
     throw error;
@@ -61,9 +61,9 @@ export async function spawnInNamespaces(options: InsideOptions): Promise<ChildPr
   return child;
 }
 
-function buildCommandLine({ ids, command, cluster, launcher = [] }: InsideOptions): string[] {
+function buildCommandLine({ idMappings, command, cluster, launcher = [] }: NamespaceSpawnOptions): string[] {
   const user =
-    ids === undefined ? [] : [existsSync(bundledUnsharePath) ? bundledUnsharePath : 'unshare', '--user', '--'];
+    idMappings === undefined ? [] : [existsSync(bundledUnsharePath) ? bundledUnsharePath : 'unshare', '--user', '--'];
   // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
   const script = readFileSync(assetPath('enter.sh'), 'utf8');
   const networkArgs =
@@ -76,7 +76,7 @@ function buildCommandLine({ ids, command, cluster, launcher = [] }: InsideOption
 /** Deletes a folder with files that belong to users of the cluster's containers. */
 export async function removeInside(directory: string): Promise<void> {
   const child = await spawnInNamespaces({
-    ids: await findIdMappings(),
+    idMappings: await findIdMappings(),
     command: ['rm', '-rf', '--', directory],
     env: { LC_ALL: 'C' },
     workingDirectory: '/',

@@ -34,12 +34,12 @@ function forwardConnection(client: Socket, { host, port }: Address): void {
   client.on('error', () => client.destroy());
   client.pause();
   const server = connect({ host, port, allowHalfOpen: true });
-  const isOpen = () => !server.connecting && !server.destroyed;
+  const isUpstreamOpen = () => !server.connecting && !server.destroyed;
   server.setTimeout(connectTimeoutMs, () => {
-    if (!isOpen()) server.destroy(new Error('no response'));
+    if (!isUpstreamOpen()) server.destroy(new Error('no response'));
   });
   client.once('close', () => {
-    if (!isOpen()) server.destroy();
+    if (!isUpstreamOpen()) server.destroy();
   });
   // If nothing listens at the target, reset the client's connection, which is the closest thing to a refusal.
   const onRefused = () => resetSocket(client);

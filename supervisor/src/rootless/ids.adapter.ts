@@ -5,14 +5,14 @@ import { promisify } from 'node:util';
 import { UsageError } from '@kubelab/terminal';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { systemPath } from './contract.js';
-import { findFreeRange, type IdMapping, identityMappings, mappingsOf, type User } from './id-ranges.js';
+import { findFreeRange, type IdMapping, identityMappings, subordinateMappings, type User } from './id-ranges.js';
 
 const runProgram = promisify(execFile);
 const readTextOrEmpty = (path: string) => readFile(path, 'utf8').catch(() => '');
 /** The bits of CAP_SETGID and CAP_SETUID (capabilities(7)). */
 const setIdCapabilities = (1n << 6n) | (1n << 7n);
 
-export interface Ids {
+export interface IdMappings {
   readonly users: readonly IdMapping[];
   readonly groups: readonly IdMapping[];
   /** Set if the user has only one id: instructions for getting subordinate ids. */
@@ -20,24 +20,24 @@ export interface Ids {
 }
 
 /** Returns the UID and GID mappings that the current user may set up in a new user namespace. */
-export async function findIdMappings(): Promise<Ids> {
+export async function findIdMappings(): Promise<IdMappings> {
   const user = currentUser();
-  if (user.id === 0) return idsOfRoot();
+  if (user.id === 0) return findRootMappings();
   const gid = process.getgid?.() ?? 0;
   const [subuid, subgid] = [await readTextOrEmpty('/etc/subuid'), await readTextOrEmpty('/etc/subgid')];
-  const users = mappingsOf(subuid, user);
+  const users = subordinateMappings(subuid, user);
   // /etc/subgid is keyed by user, not by group.
-  const groups = mappingsOf(subgid, user).map((range) =>
+  const groups = subordinateMappings(subgid, user).map((range) =>
     range.inside === 0 ? { ...range, outside: gid } : range,
   );
-  const isRange = users.length > 1 && groups.length > 1;
-  const single = await subordinateIdAdvice({ user, isRange, range: findFreeRange(subuid, subgid) });
+  const hasRange = users.length > 1 && groups.length > 1;
+  const single = await subordinateIdAdvice({ user, hasRange, range: findFreeRange(subuid, subgid) });
   if (single === undefined) return { users, groups, single };
   return { users: users.slice(0, 1), groups: groups.slice(0, 1), single };
 }
 
 /** Root needs no ranges: with the capabilities SETUID and SETGID it can map the ids that it has itself. */
-async function idsOfRoot(): Promise<Ids> {
+async function findRootMappings(): Promise<IdMappings> {
   const [, capabilitiesHex = '0'] = /^CapEff:\s*(\w+)$/m.exec(await readTextOrEmpty('/proc/self/status')) ?? [];
   if ((BigInt(`0x${capabilitiesHex}`) & setIdCapabilities) !== setIdCapabilities)
     return {
@@ -49,21 +49,21 @@ async function idsOfRoot(): Promise<Ids> {
     identityMappings(await readTextOrEmpty('/proc/self/uid_map')),
     identityMappings(await readTextOrEmpty('/proc/self/gid_map')),
   ];
-  const isRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
-  return { users, groups, single: isRange ? undefined : 'start kubelab outside of this user namespace' };
+  const hasRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
+  return { users, groups, single: hasRange ? undefined : 'start kubelab outside of this user namespace' };
 }
 
 async function subordinateIdAdvice(options: {
   readonly user: User;
-  readonly isRange: boolean;
+  readonly hasRange: boolean;
   /** An unassigned ID range to suggest. */
   readonly range: string;
 }): Promise<string | undefined> {
   const userName = options.user.name ?? options.user.id;
-  const isInstalled = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
+  const installedFlags = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
   const instructions = [
-    ...(isInstalled.includes(false) ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)'] : []),
-    ...(options.isRange
+    ...(installedFlags.includes(false) ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)'] : []),
+    ...(options.hasRange
       ? []
       : [
           `give ${userName} a range of subordinate IDs (sudo usermod --add-subuids ${options.range} --add-subgids ${options.range} ${userName})`,
@@ -92,7 +92,7 @@ async function isOnPath(name: string): Promise<boolean> {
 }
 
 /** Writes the UID and GID maps of a process's user namespace. Rejects with UsageError. */
-export async function mapIds(pid: number, ids: Ids): Promise<void> {
+export async function mapIds(pid: number, ids: IdMappings): Promise<void> {
   try {
     await writeMaps(pid, ids);
   } catch (error) {
@@ -100,7 +100,7 @@ export async function mapIds(pid: number, ids: Ids): Promise<void> {
   }
 }
 
-async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<void> {
+async function writeMaps(pid: number, { users, groups, single }: IdMappings): Promise<void> {
   const toMapLines = (mappings: readonly IdMapping[]) =>
     mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
   if (single === undefined && currentUser().id !== 0) {

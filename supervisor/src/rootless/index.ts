@@ -6,5 +6,5 @@ export { startInside } from './outside.js';
 export { publishedAddresses } from './published-services.js';
 export { removeImageFiles, removeContainerFiles } from './remove.js';
 export { systemdScopeFor } from './scope.adapter.js';
-export { lastLine, startInNamespaces } from './start-in-namespaces.js';
+export { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
 export { startOutboundNetwork } from './way-out.adapter.js';

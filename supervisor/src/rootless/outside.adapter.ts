@@ -8,7 +8,7 @@ import type { PublishedAddress, ToInside, ToOutside } from './contract.js';
  * The inner process, which runs a rootless cluster inside its namespaces. The parent process on the host uses
  * this handle.
  */
-export interface InsideProcess {
+export interface InnerProcess {
   readonly pid: number;
   /** Resolves when all inner processes have exited, with true after a graceful shutdown. */
   readonly exited: Promise<boolean>;
@@ -22,7 +22,7 @@ export interface InsideProcess {
  * Listens at `addresses` and hands the sockets to the inner process as soon as it has started. Then it does
  * the same for each address that the inner process asks for.
  */
-export function serveInside(child: ChildProcess, addresses: readonly PublishedAddress[]): InsideProcess {
+export function serveInside(child: ChildProcess, addresses: readonly PublishedAddress[]): InnerProcess {
   const send = (message: ToInside, socket?: OutsideSocket) =>
     new Promise<void>((resolve) => {
       // An error means that the inner process has exited, which `exited` reports.
@@ -30,7 +30,7 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
       else resolve();
     });
   const publish = async (address: PublishedAddress) => {
-    const socket = await (address.protocol === 'UDP' ? bindUdp(address) : listen(address));
+    const socket = await (address.protocol === 'UDP' ? bindUdp(address) : listenTcp(address));
     if (typeof socket === 'string') return send({ type: 'refused', address, code: socket });
     await send({ type: 'port', address }, socket);
     // The inner process has its own copy of the socket. Connections must not be accepted here.
@@ -54,7 +54,7 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
 }
 
 /** Opens a listening TCP socket. Returns the error code if the address cannot be used. */
-function listen({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
+function listenTcp({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
   return new Promise((resolve) => {
     // Drops clients that connect before the inner process has taken over the socket.
     const server = createServer((client) => client.destroy());

@@ -12,7 +12,7 @@ import { egressSocketOf } from './contract.js';
 import { serveEgress } from './egress.adapter.js';
 import { findIdMappings } from './ids.adapter.js';
 import { serveInside } from './outside.adapter.js';
-import { lastLine, startInNamespaces } from './start-in-namespaces.js';
+import { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
 import { startOutboundNetwork } from './way-out.adapter.js';
 
 /**
@@ -49,17 +49,17 @@ export async function startInside(
     ranges: [...ranges, ...hollowPodRanges(cluster)],
   });
   if (unlimitedUntil !== undefined) onUnavailable('CPU limits');
-  const inside = serveInside(child, componentAddresses(cluster));
-  const outboundNetwork = inside.started.then(() => startOutboundNetwork(inside.pid, placement));
+  const innerProcess = serveInside(child, componentAddresses(cluster));
+  const outboundNetwork = innerProcess.started.then(() => startOutboundNetwork(innerProcess.pid, placement));
   void outboundNetwork.then((reason) => {
     if (reason !== undefined) onUnavailable('outbound pod traffic');
   });
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   let isStopping = false;
-  const done = inside.exited.then(async (wasGraceful) => {
+  const done = innerProcess.exited.then(async (wasGraceful) => {
     await Promise.all([client.close(), egress?.close(), removeCgroup()]);
     if (!wasGraceful && !isStopping)
-      throw new UsageError(`the cluster exited: ${await lastLine(host, outputPath)}`);
+      throw new UsageError(`the cluster exited: ${await readLastOutputLine(host, outputPath)}`);
   });
   done.catch(() => undefined); // Avoids an unhandled rejection.
   return {
@@ -73,9 +73,9 @@ export async function startInside(
     },
     shutdown: async () => {
       isStopping = true;
-      inside.shutdown();
-      const timer = world.timers.setTimeout(() => inside.kill(), shutdownTimeoutMs);
-      await inside.exited;
+      innerProcess.shutdown();
+      const timer = world.timers.setTimeout(() => innerProcess.kill(), shutdownTimeoutMs);
+      await innerProcess.exited;
       timer.cancel();
     },
     done,

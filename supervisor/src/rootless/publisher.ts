@@ -3,7 +3,7 @@ import { type Client, type EventRecorder, Informer, keyOf as objectKey } from '@
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { lowPortsCommand } from '@kubelab/world/helpers';
-import { keyOf, type PublishedAddress } from './contract.js';
+import { addressKey, type PublishedAddress } from './contract.js';
 import { publishedAddresses } from './published-services.js';
 
 /** How long to wait until an address that could not be published is tried again. */
@@ -45,7 +45,7 @@ export class ServicePublisher {
   }
 
   published(address: PublishedAddress, closeSocket: () => void): void {
-    const key = keyOf(address);
+    const key = addressKey(address);
     if (this.#desiredAddresses.has(key)) this.#requested.set(key, closeSocket);
     else {
       closeSocket();
@@ -54,7 +54,7 @@ export class ServicePublisher {
   }
 
   onRefused(address: PublishedAddress, code: string): void {
-    const key = keyOf(address);
+    const key = addressKey(address);
     this.#requested.delete(key);
     this.#reportFailure(address, code);
     this.#retry ??= this.#options.world.timers.setTimeout(() => {
@@ -71,7 +71,7 @@ export class ServicePublisher {
   #update(): void {
     const addresses = this.#services.list().flatMap(publishedAddresses);
     this.#desiredAddresses.clear();
-    for (const address of addresses) this.#desiredAddresses.set(keyOf(address), address);
+    for (const address of addresses) this.#desiredAddresses.set(addressKey(address), address);
     for (const key of this.#reported.keys()) if (!this.#desiredAddresses.has(key)) this.#reported.delete(key);
     for (const [key, closeSocket] of this.#requested) {
       if (this.#desiredAddresses.has(key) || closeSocket === undefined) continue;
@@ -86,7 +86,7 @@ export class ServicePublisher {
   }
 
   #reportFailure(address: PublishedAddress, code: string): void {
-    const key = keyOf(address);
+    const key = addressKey(address);
     const service = this.#services.list().find((candidate) => objectKey(candidate) === address.service);
     if (service === undefined || this.#reported.get(key) === code) return;
     this.#reported.set(key, code);

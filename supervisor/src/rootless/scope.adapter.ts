@@ -22,8 +22,8 @@ export interface SystemdScope {
  */
 export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope> {
   if (id === 0) return { launcher: [], limitsRequirement: '/sys/fs/cgroup is mounted and writable' };
-  const isSystemd = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
-  if (!isSystemd)
+  const hasSystemdWithCgroupV2 = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
+  if (!hasSystemdWithCgroupV2)
     return {
       launcher: [],
       limitsRequirement: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',

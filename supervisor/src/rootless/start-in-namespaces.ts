@@ -42,7 +42,7 @@ export async function startInNamespaces(
   const { launcher, limitsRequirement } = await systemdScopeFor(user);
   let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
   const child = await spawnInNamespaces({
-    ids: placement === 'user-namespace' ? await findIdMappings() : undefined,
+    idMappings: placement === 'user-namespace' ? await findIdMappings() : undefined,
     launcher,
     prepare: async (pid) => {
       removeGroup = await assignCgroup(pid, { dataDirectory, isRoot: user.id === 0 });
@@ -68,7 +68,7 @@ export async function startInNamespaces(
 }
 
 /** Returns the last line that the command printed, which is the reason if it failed. */
-export async function lastLine({ world }: SupervisorHost, outputPath: string): Promise<string> {
+export async function readLastOutputLine({ world }: SupervisorHost, outputPath: string): Promise<string> {
   const text = new TextDecoder().decode(await world.disk.readFile(outputPath));
   return text.trim().split('\n').at(-1) || 'it printed no error';
 }

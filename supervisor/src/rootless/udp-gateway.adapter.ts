@@ -10,12 +10,12 @@ import type { Address, World } from '@kubelab/world';
 export function serveDatagramsOutside(world: World, socket: Socket, target: Address): () => void {
   // An error concerns a single datagram, for example one to a client that has gone away.
   socket.on('error', () => undefined);
-  const inside = { ...target, name: `${target.host}:${target.port}` };
+  const backend = { ...target, name: `${target.host}:${target.port}` };
   const server = new UdpServer(socket, {
     world,
     // If nothing listens at the target yet, the flow closes, and the client's next datagram starts a new
     // flow.
-    chooseBackend: (_client, failedBackends) => (failedBackends.length === 0 ? inside : undefined),
+    chooseBackend: (_client, failedBackends) => (failedBackends.length === 0 ? backend : undefined),
   });
   return () => server.close();
 }

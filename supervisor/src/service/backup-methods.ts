@@ -4,7 +4,7 @@ import { groups } from '@kubelab/topology';
 import { noBytes, type UnaryHandler, WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { SupervisedCluster } from '../control/contract.js';
-import { namesIn, type TopologyOptions, withPhase } from '../reconfigure/topology.js';
+import { instanceNames, type TopologyOptions, withPhase } from '../reconfigure/topology.js';
 
 /**
  * The RPC method that stops and starts components while a backup is restored. Request: { id, text, action,
@@ -28,7 +28,7 @@ export type RestoreAction = (typeof restoreActions)[number];
  * afterwards.
  */
 export function withSettledMembers<T extends TopologyOptions>(cluster: T): T {
-  return namesIn(cluster, 'etcd-raft')
+  return instanceNames(cluster, 'etcd-raft')
     .filter((name) => ![undefined, 'leaving'].includes(cluster.own?.[name]?.phase))
     .reduce((next, name) => withPhase(next, name, undefined), cluster);
 }

@@ -12,7 +12,7 @@ export const lockMethod = 'supervisor.lock';
 
 const holderCharactersMax = 200;
 
-export function lockHandler(): StreamHandler {
+export function createLockHandler(): StreamHandler {
   let currentHolder: string | undefined;
   return async (stream, { head }, { peer }) => {
     if (!peer.organizations.includes(groups.masters))

@@ -4,6 +4,6 @@ export {
   restoreVersionMethod,
   withSettledMembers,
 } from './backup-methods.js';
-export { lockHandler, lockMethod } from './command-lock.js';
+export { createLockHandler, lockMethod } from './command-lock.js';
 export { reconfigureMethods } from './reconfigure-methods.js';
 export { createControlHandler } from './service.js';

@@ -1,7 +1,7 @@
 import { electedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
 import type { Tracer } from '@kubelab/telemetry';
-import { parseInstanceName, namesOnNode } from '@kubelab/topology';
+import { parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
 import { noBytes, type UnaryHandler, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import { recordCommand } from '../control/command-steps.js';
@@ -14,7 +14,7 @@ import {
 } from '../control/contract.js';
 import { resolveTargets } from '../control/targets.js';
 import { restoreMethods } from './backup-methods.js';
-import { lockHandler, lockMethod } from './command-lock.js';
+import { createLockHandler, lockMethod } from './command-lock.js';
 import { reconfigureMethods } from './reconfigure-methods.js';
 
 const controlActions: readonly ControlAction[] = [
@@ -40,7 +40,7 @@ export function supervisorService(
   const withPendingChanges = (status: ClusterStatus) => reconfigurer?.withPendingChanges(status) ?? status;
   return {
     authorize: requireOperator,
-    stream: { [journalMethod]: journalStream(world, telemetry.journal), [lockMethod]: lockHandler() },
+    stream: { [journalMethod]: journalStream(world, telemetry.journal), [lockMethod]: createLockHandler() },
     unary: {
       ...restoreMethods(telemetry.tracer, cluster),
       ...(reconfigurer && reconfigureMethods(reconfigurer)),
@@ -124,7 +124,7 @@ async function findAffectedInstances(
   if (!wholeNode) return targets;
   return targets.flatMap((target) => {
     const instance = parseInstanceName(target);
-    if (instance?.description.kind === 'kubelet') return namesOnNode(instance.index);
+    if (instance?.description.kind === 'kubelet') return instanceNamesOnNode(instance.index);
     throw new WireError(
       'invalidArgument',
       `'${name}' is not a node; --whole-node applies to node-1, node-2, ...`,

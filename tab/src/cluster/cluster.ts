@@ -25,7 +25,7 @@ export class Cluster implements ProcessEnvironment {
   readonly simulation: Simulation;
   /** The network on which the dashboard reads from the components. */
   readonly viewing = new ViewingNetwork();
-  readonly mirror = new StoreMirror();
+  readonly storeMirror = new StoreMirror();
   /** The hosts whose certificate has expired, with the expiry time. */
   readonly expiredCertificates = new Map<string, string>();
   readonly supervisor: WireContext;
@@ -39,7 +39,7 @@ export class Cluster implements ProcessEnvironment {
     const world = this.simulation.world(supervisorHost);
     this.supervisor = { world, telemetry: createHostTelemetry(world, supervisorHost), links: createLinks() };
     this.pods = new SimulatedPods(this.simulation, { dnsIp: '10.96.0.10' });
-    this.processes = defineComponents(this.mirror, this.pods, site).map(
+    this.processes = defineComponents(this.storeMirror, this.pods, site).map(
       (definition) => new SimulatedProcess(this, definition),
     );
     // Disks respond instantly, so that the dashboard can read labs, logs and the history while time is
@@ -70,7 +70,7 @@ export class Cluster implements ProcessEnvironment {
     const world = { kubernetesVersion: newestVersion, ...this.simulation.world(name) };
     const listen: Network['listen'] = async (options) => {
       const listener = await world.network.listen(options);
-      this.viewing.offer(name, { ...options, address: listener.address });
+      this.viewing.expose(name, { ...options, address: listener.address });
       return listener;
     };
     return { ...world, network: { listen, connect: this.connectWithCertificateCheck(name, world.network) } };

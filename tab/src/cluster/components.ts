@@ -29,7 +29,7 @@ export interface ComponentDefinition {
 export const supervisorHost = 'supervisor';
 export const historyHost = 'history-0';
 export const chaosHost = 'chaos-0';
-const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const etcdMembers = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const nodeNumbers = [1, 2, 3];
 const historyBytesMax = 64 * 2 ** 20;
 
@@ -62,12 +62,12 @@ export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site:
     defineInstances(kind, [`${kind}-0`, `${kind}-1`], start);
   const namesExcept = (self: string) => definitions.map(({ name }) => name).filter((name) => name !== self);
   const definitions: ComponentDefinition[] = [
-    ...defineInstances('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
+    ...defineInstances('etcd-raft', etcdMembers, (world, config) => startMember(world, config, mirror)),
     ...definePair('apiserver', (world, config) =>
       startSimulatedApiserver(world, config, {
         ...apiserverSettings,
-        callWebhook: webhookCaller(pods.outsideClient(world)),
-        members: members.length,
+        callWebhook: webhookCaller(pods.externalClient(world)),
+        members: etcdMembers.length,
         advertise: { host: `192.168.49.10${config.name.at(-1)}`, port: 6_443 },
       }),
     ),
@@ -118,7 +118,7 @@ function startMember(world: World, config: ComponentConfig, mirror: StoreMirror)
   return startEtcdRaft(world, {
     ...config,
     dataDirectory: '/data',
-    initialCluster: wireAddressesOf(members),
+    initialCluster: wireAddressesOf(etcdMembers),
     initialClusterState: 'new',
     electionTimeoutMs: 1_000,
     heartbeatIntervalMs: 250,

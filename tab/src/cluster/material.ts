@@ -9,25 +9,25 @@ const labPathPattern = /^\/(examples|own\/exercises)(\/|$)/;
  * virtual time, so it does not affect the simulation.
  */
 export function withLabFiles(world: World, site: Site): World {
-  return { ...world, disk: overlay(world.disk, site) };
+  return { ...world, disk: createOverlayDisk(world.disk, site) };
 }
 
-function overlay(disk: Disk, { files, material }: Site): Disk {
-  let loaded: ReadonlyMap<string, string> | undefined;
+function createOverlayDisk(disk: Disk, { files, material }: Site): Disk {
+  let cachedFiles: ReadonlyMap<string, string> | undefined;
   const getFiles = () => {
-    loaded ??= new Map([...files, ...(material === undefined ? [] : loadTexts(material))]);
-    return loaded;
+    cachedFiles ??= new Map([...files, ...(material === undefined ? [] : loadTexts(material))]);
+    return cachedFiles;
   };
   const textOf = (path: string) => (labPathPattern.test(path) ? getFiles().get(path.slice(1)) : undefined);
-  const namesIn = (folder: string) => {
+  const listFolder = (folder: string) => {
     const paths = [...getFiles().keys()].filter((path) => `/${path}`.startsWith(`${folder}/`));
     return [...new Set(paths.map((path) => path.slice(folder.length).replace(/\/.*/, '')))].sort();
   };
   return {
     ...disk,
-    list: async (path) => (labPathPattern.test(path) ? namesIn(path) : disk.list(path)),
+    list: async (path) => (labPathPattern.test(path) ? listFolder(path) : disk.list(path)),
     exists: async (path) =>
-      labPathPattern.test(path) ? textOf(path) !== undefined || namesIn(path).length > 0 : disk.exists(path),
+      labPathPattern.test(path) ? textOf(path) !== undefined || listFolder(path).length > 0 : disk.exists(path),
     readFile: async (path, enoughBytes) => {
       const text = textOf(path);
       return text === undefined ? disk.readFile(path, enoughBytes) : new TextEncoder().encode(text);

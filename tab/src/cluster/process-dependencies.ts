@@ -57,7 +57,7 @@ export function processDependencies(
  */
 function viewableDebugService(options: DebugOptions): WireService {
   const simulationService = debugService(options);
-  const timers = { ...realTimers, sleep: nextBatch };
+  const timers = { ...realTimers, sleep: waitForNextBatch };
   const dashboardService = debugService({ ...options, world: { ...options.world, timers } });
   return {
     ...simulationService,
@@ -76,7 +76,7 @@ function viewableDebugService(options: DebugOptions): WireService {
 let batchDelay: Promise<void> | undefined;
 
 /** All components share one timer, because each wakeup of a worker is expensive. */
-function nextBatch(): Promise<void> {
+function waitForNextBatch(): Promise<void> {
   batchDelay ??= realTimers.sleep(feedBatchMs).then(() => {
     batchDelay = undefined;
   });

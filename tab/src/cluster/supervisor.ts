@@ -8,11 +8,11 @@ import type { ProcessEnvironment, SimulatedProcess } from './simulated-process.j
 
 /** Implements the supervisor's status and control methods for the simulated processes in a browser tab. */
 export function serveSupervisor(
-  machine: ProcessEnvironment,
+  environment: ProcessEnvironment,
   processes: readonly SimulatedProcess[],
   pods: SimulatedPods,
 ): Promise<WireServer> {
-  const { world, telemetry } = machine.supervisor;
+  const { world, telemetry } = environment.supervisor;
   const status = async (): Promise<ClusterStatus> => ({
     ready: processes.every(({ isReady }) => isReady),
     api: 'this browser tab',
@@ -21,7 +21,7 @@ export function serveSupervisor(
   const control = async (names: readonly string[], action: ControlAction, wholeNode: boolean) => {
     const targets = names.flatMap((name) => processes.filter(({ definition }) => definition.name === name));
     const previousStates = targets.map(({ state }) => state);
-    for (const target of targets) await perform(machine, target, action, wholeNode);
+    for (const target of targets) await perform(environment, target, action, wholeNode);
     for (const { name } of targets
       .map(({ definition }) => definition)
       .filter(({ kind }) => kind === 'kubelet')) {
@@ -42,11 +42,11 @@ export function serveSupervisor(
     },
   };
   const tls = tlsOf(world.host, [operatorsGroup]);
-  return serveWire(machine.supervisor, { address: wireAddressOf(world.host), tls, services: [service] });
+  return serveWire(environment.supervisor, { address: wireAddressOf(world.host), tls, services: [service] });
 }
 
 async function perform(
-  machine: ProcessEnvironment,
+  environment: ProcessEnvironment,
   target: SimulatedProcess,
   action: ControlAction,
   wholeNode: boolean,
@@ -56,8 +56,8 @@ async function perform(
   const { name } = target.definition;
   const staysDown = action !== 'restart' && target.state === 'stopped';
   await target.stop();
-  if (action === 'renew') machine.expiredCertificates.delete(name);
+  if (action === 'renew') environment.expiredCertificates.delete(name);
   if (action === 'expire')
-    machine.expiredCertificates.set(name, new Date(machine.supervisor.world.clock.nowMs()).toISOString());
+    environment.expiredCertificates.set(name, new Date(environment.supervisor.world.clock.nowMs()).toISOString());
   if (!staysDown) target.start();
 }

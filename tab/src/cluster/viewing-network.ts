@@ -16,7 +16,7 @@ export const viewerName = 'dashboard-0';
 interface Host {
   readonly listeners: Promise<Listener>[];
   /** Set while the host is paused: the connections whose messages it has missed. */
-  missed: Set<Connection> | undefined;
+  connectionsWithLoss: Set<Connection> | undefined;
 }
 
 /**
@@ -29,8 +29,8 @@ export class ViewingNetwork {
   readonly #hosts = new Map<string, Host>();
 
   /** Makes a simulated host's listener reachable on this network too. */
-  offer(hostName: string, options: ListenOptions): void {
-    const host = this.#hosts.get(hostName) ?? { listeners: [], missed: undefined };
+  expose(hostName: string, options: ListenOptions): void {
+    const host = this.#hosts.get(hostName) ?? { listeners: [], connectionsWithLoss: undefined };
     this.#hosts.set(hostName, host);
     const accept = (connection: Connection) => options.accept(dropMessagesWhilePaused(host, connection));
     host.listeners.push(this.network.listen({ ...options, accept }));
@@ -38,20 +38,20 @@ export class ViewingNetwork {
 
   pause(hostName: string): void {
     const host = this.#hosts.get(hostName);
-    if (host !== undefined) host.missed ??= new Set();
+    if (host !== undefined) host.connectionsWithLoss ??= new Set();
   }
 
   resume(hostName: string): void {
     const host = this.#hosts.get(hostName);
-    if (host?.missed === undefined) return;
-    for (const connection of host.missed) connection.close(1001, 'messages were lost during a pause');
-    host.missed = undefined;
+    if (host?.connectionsWithLoss === undefined) return;
+    for (const connection of host.connectionsWithLoss) connection.close(1001, 'messages were lost during a pause');
+    host.connectionsWithLoss = undefined;
   }
 
   crash(hostName: string): void {
     this.pause(hostName);
-    for (const listening of this.#hosts.get(hostName)?.listeners ?? [])
-      void listening.then((listener) => listener.close());
+    for (const pendingListener of this.#hosts.get(hostName)?.listeners ?? [])
+      void pendingListener.then((listener) => listener.close());
     this.#hosts.delete(hostName);
   }
 }
@@ -68,7 +68,7 @@ function dropMessagesWhilePaused(host: Host, connection: Connection): Connection
     start: (handlers) =>
       connection.start({
         ...handlers,
-        message: (data) => (host.missed === undefined ? handlers.message(data) : host.missed.add(connection)),
+        message: (data) => (host.connectionsWithLoss === undefined ? handlers.message(data) : host.connectionsWithLoss.add(connection)),
       }),
   };
 }

@@ -2,7 +2,7 @@ import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type DnsConfig, startDns } from '@kubelab/dns';
 import { type DataPlaneOptions, startKubeProxy } from '@kubelab/kube-proxy';
 import { startKubeletOn } from '@kubelab/kubelet/machine';
-import type { MayChange } from '@kubelab/wire';
+import type { MaybeLive } from '@kubelab/wire';
 import type { Address, Simulation, World } from '@kubelab/world';
 import { NetworkClient, nodeErrorText } from './network/client.js';
 import { returnConnectError, ConnectError, type Server } from './network/contract.js';
@@ -27,7 +27,7 @@ const capacity = {
 };
 
 interface InstanceConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   /** The number of the node or of the DNS server, which determines its addresses. */
   readonly index: number;
 }
@@ -115,7 +115,7 @@ export class SimulatedPods {
   }
 
   /** Returns a network client for the user's machine. The client resolves names like a pod in `namespace`. */
-  outsideClient(world: World, namespace = 'default'): NetworkClient {
+  externalClient(world: World, namespace = 'default'): NetworkClient {
     const searches = [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
     const dns = { servers: [this.#dnsIp], searches, options: ['ndots:5'] };
     return new NetworkClient({ world, network: this.#network, ip: userIp, nodeIp: undefined, dns });
@@ -137,7 +137,7 @@ export class SimulatedPods {
   ): Promise<string | undefined> => {
     const { host, port, path } = target;
     const request = { method: 'GET', path, headers: { host: `${host}:${port}` } };
-    const response = await this.outsideClient(world).request(target, request, { timeoutMs }).catch(returnConnectError);
+    const response = await this.externalClient(world).request(target, request, { timeoutMs }).catch(returnConnectError);
     const url = `http://${host}:${port}${path}`;
     if (response instanceof ConnectError)
       return `${url}: ${nodeErrorText(response, `no answer within ${timeoutMs} ms`)}`;

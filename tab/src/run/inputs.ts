@@ -29,7 +29,7 @@ export interface TimedInput {
  * Simulation runs and their shareable links have the same limits, so that every run can be reopened from its
  * link.
  */
-export const limits = {
+export const runLimits = {
   inputsMax: 5_000,
   /** The total size of all inputs, as JSON. */
   inputBytesMax: 512 * 1024,
@@ -43,7 +43,7 @@ export class TabError extends Error {
 
 type FieldCheck = (value: unknown) => boolean;
 
-export const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+export const isNonNegativeInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 const isText: FieldCheck = (value) => typeof value === 'string';
 const isTextOrNull: FieldCheck = (value) => value === null || isText(value);
 const wireCall = { component: isText, method: isText, head: isObject };
@@ -51,8 +51,8 @@ const wireCall = { component: isText, method: isText, head: isObject };
 const checksByType = new Map<unknown, Readonly<Record<string, FieldCheck>>>(
   Object.entries<Record<string, FieldCheck>>({
     command: { line: isText },
-    edited: { of: isCount, text: isTextOrNull },
-    typed: { of: isCount, text: isText },
+    edited: { of: isNonNegativeInteger, text: isTextOrNull },
+    typed: { of: isNonNegativeInteger, text: isText },
     file: { name: isText, text: isTextOrNull },
     request: {
       method: (value) => ['POST', 'PUT', 'PATCH', 'DELETE'].some((method) => method === value),
@@ -62,8 +62,8 @@ const checksByType = new Map<unknown, Readonly<Record<string, FieldCheck>>>(
     },
     call: wireCall,
     stream: wireCall,
-    cancel: { of: isCount },
-    drop: { message: isCount },
+    cancel: { of: isNonNegativeInteger },
+    drop: { message: isNonNegativeInteger },
   } satisfies Record<Input['type'], Record<string, FieldCheck>>),
 );
 

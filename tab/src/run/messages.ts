@@ -20,7 +20,7 @@ interface SentMessage {
  * hashes all messages, to detect a replay that diverges. Messages from and to the history service are
  * excluded: they contain stack traces, which differ between browsers, and no component waits for them.
  */
-export class Messages {
+export class MessageTracker {
   readonly #cluster: Cluster;
   readonly #sent = new Map<number, SentMessage>();
   #sentCount = 0;
@@ -94,7 +94,7 @@ export class Messages {
     const frames = [...decodeFrames(data)].filter(({ frame }) => 'message' in frame || 'error' in frame);
     const [firstFrame] = frames;
     if (firstFrame === undefined) return null;
-    const latestMs = this.#cluster.simulation.startMs + sentAtMs;
+    const sentAtEpochMs = this.#cluster.simulation.startMs + sentAtMs;
     const label =
       firstFrame.frame.type === 'datagram'
         ? describeRaftMessage(firstFrame.frame.method, firstFrame.frame.message)
@@ -102,7 +102,7 @@ export class Messages {
             .telemetryOf(from)
             ?.messages.recent()
             .findLast(
-              (record) => record.to === to && record.bytes === firstFrame.bytes && record.timeMs <= latestMs,
+              (record) => record.to === to && record.bytes === firstFrame.bytes && record.timeMs <= sentAtEpochMs,
             );
     const { kind, key } = label ?? { kind: firstFrame.frame.type, key: '' };
     const extraFramesText = frames.length > 1 ? ` and ${frames.length - 1} more` : '';

@@ -1,5 +1,5 @@
 import { deflateSync, Inflate } from 'fflate';
-import { isCount, isInput, limits, TabError, type TimedInput } from './inputs.js';
+import { isNonNegativeInteger, isInput, runLimits, TabError, type TimedInput } from './inputs.js';
 
 /**
  * A point in time in a simulation run, with everything needed to replay the run up to there. A shareable link
@@ -19,7 +19,7 @@ export interface Moment {
 const formatVersion = '1';
 export const momentLengthMax = 1_000_000;
 /** Allows 16 extra bytes per input for its time and brackets. */
-const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
+const jsonBytesMax = runLimits.inputBytesMax + 16 * runLimits.inputsMax;
 /**
  * Links are decompressed in chunks, so that an oversized link is rejected early. One chunk expands to at most
  * about 1 MiB.
@@ -54,7 +54,7 @@ export function decodeMoment(text: string): Moment {
   const [, version = '', build = '', seed, time, hash = '', data] = linkPattern.exec(text) ?? [];
   if (data === undefined) throw damagedLinkError();
   const atUs = Number(time);
-  if (atUs > limits.runUsMax) throw tooLarge(`${limits.runUsMax / 3_600e6} hours`);
+  if (atUs > runLimits.runUsMax) throw tooLarge(`${runLimits.runUsMax / 3_600e6} hours`);
   return { version, build, seed: Number(seed), atUs, hash, inputs: parseInputs(unpack(data), atUs) };
 }
 
@@ -64,7 +64,7 @@ function unpack(data: string): unknown {
   let totalBytes = 0;
   const inflate = new Inflate((piece) => {
     totalBytes += piece.length;
-    if (totalBytes > jsonBytesMax) throw tooLarge(`${limits.inputBytesMax / 1024} KiB of inputs`);
+    if (totalBytes > jsonBytesMax) throw tooLarge(`${runLimits.inputBytesMax / 1024} KiB of inputs`);
     pieces.push(piece);
   });
   try {
@@ -78,11 +78,11 @@ function unpack(data: string): unknown {
 
 function parseInputs(pairs: unknown, endUs: number): TimedInput[] {
   if (!Array.isArray(pairs)) throw damagedLinkError();
-  if (pairs.length > limits.inputsMax) throw tooLarge(`${limits.inputsMax} inputs`);
+  if (pairs.length > runLimits.inputsMax) throw tooLarge(`${runLimits.inputsMax} inputs`);
   let atUs = 0;
   return pairs.map((pair: unknown) => {
     const [delayUs, input]: unknown[] = Array.isArray(pair) ? pair : [];
-    if (!isCount(delayUs) || !isInput(input) || atUs + delayUs > endUs) throw damagedLinkError();
+    if (!isNonNegativeInteger(delayUs) || !isInput(input) || atUs + delayUs > endUs) throw damagedLinkError();
     atUs += delayUs;
     return { atUs, input };
   });

@@ -1,6 +1,6 @@
 import type { TimeState } from '@kubelab/dashboard/tab';
 import type { Timer, Timers, World } from '@kubelab/world';
-import { limits, TabError } from './inputs.js';
+import { runLimits, TabError } from './inputs.js';
 import type { Run } from './run.js';
 
 /**
@@ -48,7 +48,7 @@ export class Player {
   }
 
   /** Runs `work` while nothing else uses the run, and reports the time afterwards. */
-  inTurn<T>(work: () => Promise<T> | T): Promise<T> {
+  runExclusive<T>(work: () => Promise<T> | T): Promise<T> {
     return this.#enqueue(() =>
       Promise.resolve()
         .then(work)
@@ -88,7 +88,7 @@ export class Player {
   }
 
   updateSettings(changes: { paused?: boolean; hidden?: boolean; speed?: number }): Promise<void> {
-    return this.inTurn(() => {
+    return this.runExclusive(() => {
       const settings = { ...this.#settings, ...changes };
       if (!(settings.speed >= speeds.min && settings.speed <= speeds.max))
         throw new TabError(`The speed must be between ${speeds.min} and ${speeds.max}.`);
@@ -125,12 +125,12 @@ export class Player {
     const { simulation } = this.#run.cluster;
     const eventCountTarget = simulation.events + eventsMin;
     const workedMs = () => clock.monotonicMs() - beganAtMs;
-    const isLate = await this.#run.advanceTo(
+    const ranOutOfTime = await this.#run.advanceTo(
       toUs,
       () => simulation.events >= eventCountTarget && workedMs() > workMsMax,
     );
-    this.#rate = isLate ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
-    if (this.#run.nowUs >= limits.runUsMax) {
+    this.#rate = ranOutOfTime ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
+    if (this.#run.nowUs >= runLimits.runUsMax) {
       this.#settings.paused = true;
       this.#listener.onTimeLimit();
     }

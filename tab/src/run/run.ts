@@ -2,8 +2,8 @@ import type { InputMark, MessageFilter, ShellEvent, Site, StepResult } from '@ku
 import { Cluster } from '../cluster/cluster.js';
 import type { Shell } from '../contract.js';
 import { createShell } from '../shell/index.js';
-import { type Input, isInput, labelOf, limits, TabError, type TimedInput } from './inputs.js';
-import { Messages } from './messages.js';
+import { type Input, isInput, labelOf, runLimits, TabError, type TimedInput } from './inputs.js';
+import { MessageTracker } from './messages.js';
 import { type Moment, momentBefore } from './moment.js';
 import type { Replier } from './replies.js';
 import { User } from './user.js';
@@ -21,7 +21,7 @@ const labelLengthMax = 120;
  */
 export class Run {
   readonly cluster: Cluster;
-  readonly messages: Messages;
+  readonly messages: MessageTracker;
   readonly shell: Shell;
   readonly user: User;
   readonly shellListeners = new Set<(event: ShellEvent) => void>();
@@ -37,7 +37,7 @@ export class Run {
     this.#site = site;
     this.#seed = seed;
     this.cluster = new Cluster(seed, site);
-    this.messages = new Messages(this.cluster);
+    this.messages = new MessageTracker(this.cluster);
     this.shell = createShell({ ...this.cluster.user, pods: this.cluster.pods, version: site.version });
     this.user = new User(this.cluster.user, this.shell, (event) => {
       for (const listener of this.shellListeners) listener(event);
@@ -69,10 +69,10 @@ export class Run {
    */
   async advanceTo(timeUs: number, until?: () => boolean): Promise<boolean> {
     const { simulation } = this.cluster;
-    let endUs = Math.max(this.#nowUs, Math.min(timeUs, limits.runUsMax));
+    let endUs = Math.max(this.#nowUs, Math.min(timeUs, runLimits.runUsMax));
     const stoppedEarly = await simulation.run({ untilMs: endUs / 1_000, ...(until && { until }) });
     if (stoppedEarly) {
-      endUs = microsecondOf(simulation.nowMs);
+      endUs = ceilToMicrosecond(simulation.nowMs);
       await simulation.run({ untilMs: endUs / 1_000 });
     }
     this.#nowUs = endUs;
@@ -90,13 +90,13 @@ export class Run {
     if (!isInput(input)) throw new TabError('A cluster in a browser tab does not support this request.');
     const id = this.#inputs.length;
     const totalBytes = this.#inputBytes + Buffer.byteLength(json);
-    if (id >= limits.inputsMax || totalBytes > limits.inputBytesMax)
+    if (id >= runLimits.inputsMax || totalBytes > runLimits.inputBytesMax)
       throw new TabError(
-        `A cluster in a tab accepts at most ${limits.inputsMax} inputs totalling ${limits.inputBytesMax / 1024} KiB. Rewind it, or start over.`,
+        `A cluster in a tab accepts at most ${runLimits.inputsMax} inputs totalling ${runLimits.inputBytesMax / 1024} KiB. Rewind it, or start over.`,
       );
     this.#inputBytes = totalBytes;
     this.#inputs = [...this.#inputs, { atUs: this.#nowUs, input }];
-    this.onInput?.(markOf({ atUs: this.#nowUs, input }));
+    this.onInput?.(toInputMark({ atUs: this.#nowUs, input }));
     if (input.type === 'drop') this.messages.drop(input.message);
     else void this.user.perform(id, input, reader);
     await this.advanceTo(this.#nowUs);
@@ -109,14 +109,14 @@ export class Run {
    */
   async step(filter: MessageFilter): Promise<StepResult> {
     const pendingBefore = this.messages.pending(filter);
-    if (pendingBefore[0] !== undefined) await this.advanceTo(microsecondOf(pendingBefore[0].arrivesAtMs));
+    if (pendingBefore[0] !== undefined) await this.advanceTo(ceilToMicrosecond(pendingBefore[0].arrivesAtMs));
     await this.advanceTo(this.#nowUs + stepUsMax, () => this.messages.pending(filter).length > 0);
     const delivered = pendingBefore.filter(({ id }) => this.messages.find(id) === undefined);
     return { delivered, pending: this.messages.pending(filter) };
   }
 
   marks(): InputMark[] {
-    return this.#inputs.map(markOf);
+    return this.#inputs.map(toInputMark);
   }
 
   /** Whether this run can reach the given moment by continuing, without starting over. */
@@ -158,13 +158,13 @@ export class Run {
   }
 }
 
-function markOf({ atUs, input }: TimedInput): InputMark {
+function toInputMark({ atUs, input }: TimedInput): InputMark {
   const isFollowUp = input.type === 'cancel' || input.type === 'edited';
   return { atMs: atUs / 1_000, label: labelOf(input).slice(0, labelLengthMax), isFollowUp };
 }
 
 /** Returns the first whole microsecond that is not before this time, despite errors of rounding. */
-function microsecondOf(timeMs: number): number {
+function ceilToMicrosecond(timeMs: number): number {
   const nearest = Math.round(timeMs * 1_000);
   return nearest / 1_000 >= timeMs ? nearest : nearest + 1;
 }

@@ -29,7 +29,7 @@ export class User {
   readonly #clients: ComponentClients;
   readonly #cancelHandlers = new Map<number, () => void>();
   readonly #editResolvers = new Map<number, (text: string | undefined) => void>();
-  readonly #keyboards = new Map<number, Tty>();
+  readonly #ttys = new Map<number, Tty>();
   readonly #streams = new Map<number, Stream>();
 
   constructor(context: ShellContext, shell: Shell, emitEvent: (event: ShellEvent) => void) {
@@ -53,7 +53,7 @@ export class User {
       case 'typed': {
         const echo = input.text.replace(controlKeys.endOfInput, '\n');
         this.#emitEvent({ id: input.of, type: 'output', stream: 'stdout', text: echo });
-        return this.#keyboards.get(input.of)?.write(input.text);
+        return this.#ttys.get(input.of)?.write(input.text);
       }
       case 'file':
         if (input.text === null) this.#context.files.delete(input.name);
@@ -99,13 +99,13 @@ export class User {
   }
 
   async #runCommand(id: number, line: string): Promise<void> {
-    const interrupt = new AbortController();
+    const interruptController = new AbortController();
     const stdin = new Tty({
       reading: (isReading) => this.#emitEvent({ id, type: 'reading', isReading }),
       clear: () => this.#emitEvent({ id, type: 'clear' }),
     });
-    stdin.onInterrupt(() => interrupt.abort());
-    this.#keyboards.set(id, stdin);
+    stdin.onInterrupt(() => interruptController.abort());
+    this.#ttys.set(id, stdin);
     this.#cancelHandlers.set(id, () => stdin.write(controlKeys.interrupt));
     const writer = (stream: 'stdout' | 'stderr') => (text: string) =>
       this.#emitEvent({ id, type: 'output', stream, text });
@@ -115,13 +115,13 @@ export class User {
         this.#emitEvent({ id, type: 'edit', name, text });
       });
     this.#emitEvent({ id, type: 'command', line });
-    const io = { stdin, stdout: writer('stdout'), stderr: writer('stderr'), signal: interrupt.signal, edit };
+    const io = { stdin, stdout: writer('stdout'), stderr: writer('stderr'), signal: interruptController.signal, edit };
     const code = await this.#shell.run(line, io).catch((error: unknown) => {
       io.stderr(`${String(error)}\n`);
       return 1;
     });
     this.#cancelHandlers.delete(id);
-    this.#keyboards.delete(id);
+    this.#ttys.delete(id);
     this.#emitEvent({ id, type: 'exit', code });
   }
 
@@ -140,11 +140,11 @@ export class User {
       if (stream.replies.length < retainedRepliesMax) stream.replies.push({ type: 'data', text });
       return true;
     };
-    socket.opened(send, () => {
+    socket.onOpen(send, () => {
       this.#streams.delete(id);
       this.#cancelHandlers.delete(id);
       stream.reader?.({ type: 'end' });
     });
-    socket.message(head);
+    socket.onMessage(head);
   }
 }

@@ -4,7 +4,7 @@ import type { WireContext } from '@kubelab/wire';
 import { type Address, NetworkError, type TlsMaterial } from '@kubelab/world';
 
 const connectTimeoutMs = 2_000;
-const normalClosure = 1000;
+const normalCloseCode = 1000;
 
 /**
  * Returns kubectl's transport, which fails immediately if no apiserver accepts a connection. The transport of
@@ -25,7 +25,7 @@ export function createApiTransport(
           timeoutMs: connectTimeoutMs,
           messageBytesMax: 1_024,
         });
-        connection.close(normalClosure, 'the apiserver listens');
+        connection.close(normalCloseCode, 'the apiserver listens');
         return connectApiserver(wire, { addresses, tls });
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error;
@@ -34,14 +34,14 @@ export function createApiTransport(
     }
     throw new ConnectionError(`Unable to connect to the server: ${reasons.join('; ')}`);
   };
-  let opened: Promise<ApiTransport> | undefined;
+  let cachedTransport: Promise<ApiTransport> | undefined;
   const transport = () => {
-    opened ??= openTransport();
-    return opened;
+    cachedTransport ??= openTransport();
+    return cachedTransport;
   };
   return {
     request: async (request) => (await transport()).request(request),
     stream: async (request) => (await transport()).stream(request),
-    close: async () => (await opened)?.close(),
+    close: async () => (await cachedTransport)?.close(),
   };
 }

@@ -50,11 +50,11 @@ export async function complete(sources: CompletionSources, line: string): Promis
     .split(/\s+/);
   const typed = words.pop() ?? '';
   const namespace = /\s(?:-n|--namespace)[= ]([\w-]+)\s/.exec(command)?.[1] ?? sources.namespace;
-  const matching = (await findCandidates({ ...sources, namespace }, words, typed)).filter(
+  const matches = (await findCandidates({ ...sources, namespace }, words, typed)).filter(
     (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
   );
   // Skips names that would need quoting: the names of files and RBAC roles can contain shell operators.
-  return [...new Set(matching)]
+  return [...new Set(matches)]
     .filter((word) => /^[\w./:=@+-]+$/.test(word))
     .sort()
     .slice(0, candidatesMax);

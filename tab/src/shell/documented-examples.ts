@@ -26,15 +26,15 @@ const workload = (kind: string, name: string, labels: Labels, container: object,
     },
     labels,
   );
-const job = (container: object, restartPolicy: string) => ({
+const makeJobSpec = (container: object, restartPolicy: string) => ({
   template: { spec: { containers: [container], restartPolicy } },
 });
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
-const nginx = (tag = 'latest') => ({ name: 'nginx', image: `nginx:${tag}`, ports: [{ containerPort: 80 }] });
+const nginxContainer = (tag = 'latest') => ({ name: 'nginx', image: `nginx:${tag}`, ports: [{ containerPort: 80 }] });
 const nginxDeployment = (tag: string, replicas: number) =>
-  workload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginx(tag), { replicas });
+  workload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginxContainer(tag), { replicas });
 const nginxWithVolume = (name: string) => ({
-  ...nginx(),
+  ...nginxContainer(),
   volumeMounts: [{ name, mountPath: '/usr/share/nginx/html' }],
 });
 const pvcSpec = (storage: string) => ({
@@ -45,11 +45,11 @@ const agnhostImage = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
 
 const examples = new Map(
   Object.entries<object | object[]>({
-    'pods/simple-pod': makePod('nginx', nginx('1.14.2')),
+    'pods/simple-pod': makePod('nginx', nginxContainer('1.14.2')),
     'pods/commands': makePod('command-demo', scriptContainer('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'), {
       restartPolicy: 'OnFailure',
     }),
-    'pods/pod-nginx': makePod('nginx', nginx(), { nodeSelector: { disktype: 'ssd' } }),
+    'pods/pod-nginx': makePod('nginx', nginxContainer(), { nodeSelector: { disktype: 'ssd' } }),
     'pods/probe/exec-liveness': makePod('liveness-exec', {
       ...scriptContainer('for state in well ill; do echo $state | tee /tmp/state; sleep 30; done; sleep 86400'),
       livenessProbe: {
@@ -91,13 +91,13 @@ const examples = new Map(
     'application/deployment-update': nginxDeployment('1.16.1', 2),
     'application/deployment-scale': nginxDeployment('1.16.1', 4),
     'controllers/nginx-deployment': nginxDeployment('1.14.2', 3),
-    'controllers/frontend': workload('ReplicaSet', 'frontend', { tier: 'frontend' }, nginx(), {
+    'controllers/frontend': workload('ReplicaSet', 'frontend', { tier: 'frontend' }, nginxContainer(), {
       replicas: 3,
     }),
     'controllers/job': makeObject(
       'batch/v1 Job',
       'pi',
-      job(
+      makeJobSpec(
         {
           name: 'pi',
           image: 'perl',
@@ -109,7 +109,7 @@ const examples = new Map(
     'application/job/cronjob': makeObject('batch/v1 CronJob', 'hello', {
       schedule: '* * * * *',
       jobTemplate: {
-        spec: job({ name: 'hello', ...scriptContainer('echo "Hello, $HOSTNAME ran on schedule"') }, 'OnFailure'),
+        spec: makeJobSpec({ name: 'hello', ...scriptContainer('echo "Hello, $HOSTNAME ran on schedule"') }, 'OnFailure'),
       },
     }),
     'application/php-apache': [
@@ -132,7 +132,7 @@ const examples = new Map(
         volumeClaimTemplates: [{ metadata: { name: 'www' }, spec: pvcSpec('1Gi') }],
       }),
     ],
-    'service/networking/run-my-nginx': workload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginx(), {
+    'service/networking/run-my-nginx': workload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginxContainer(), {
       replicas: 2,
     }),
     'service/networking/nginx-svc': makeService('my-nginx', { run: 'my-nginx' }),

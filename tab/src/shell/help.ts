@@ -4,7 +4,7 @@ import type { Program } from '../pods/system/contract.js';
 import { printLines, runProgram } from '../pods/system/task.js';
 import { exampleUrls } from './documented-examples.js';
 
-const overview = `This terminal works with the cluster in this tab. Nothing leaves your browser.
+const overviewText = `This terminal works with the cluster in this tab. Nothing leaves your browser.
 
   kubectl, k       manage the cluster ('kubectl help')
   kubelab          inspect components and inject faults ('kubelab help')
@@ -21,7 +21,7 @@ Try:
 
 Tab completes a word, and Ctrl+C interrupts a command. More: 'help images', 'help shell', 'help urls'.`;
 
-const images = `Pods run emulated versions of these images. Other images fail with ErrImagePull.
+const imagesHelp = `Pods run emulated versions of these images. Other images fail with ErrImagePull.
 
 ${imageNames()
   .map((name) => `  ${name}`)
@@ -39,9 +39,9 @@ const urls = `Nothing is downloaded. 'kubectl apply -f URL' emulates these examp
 
 ${exampleUrls().join('\n')}`;
 
-export const helpTopics: ReadonlyMap<string, string> = new Map(Object.entries({ images, shell, urls }));
+export const helpTopics: ReadonlyMap<string, string> = new Map(Object.entries({ images: imagesHelp, shell, urls }));
 
 export const help: Program = (task, [topic = '', ...rest]) => {
   if (topic === 'kubectl' || topic === 'kubelab') return runProgram(task, [topic, 'help', ...rest]);
-  return printLines(task, [helpTopics.get(topic) ?? overview]);
+  return printLines(task, [helpTopics.get(topic) ?? overviewText]);
 };

@@ -8,7 +8,7 @@ export type Section = 'cluster' | 'context' | 'user';
 
 export const defaultServer = 'https://kubernetes.default.svc';
 export const adminUser = 'kubernetes-admin';
-const kubeconfigPath = '/.kube/config';
+const defaultPath = '/.kube/config';
 
 export const defaultKubeconfig = `apiVersion: v1
 clusters:
@@ -39,10 +39,10 @@ export class Kubeconfig {
   /** Throws ProgramError if the file is not YAML. */
   constructor(task: Task) {
     this.#task = task;
-    this.path = pathOf(task, task.env.get('KUBECONFIG') || kubeconfigPath);
+    this.path = pathOf(task, task.env.get('KUBECONFIG') || defaultPath);
     try {
       const fields = parseYaml(
-        task.system.files.read(this.path) ?? (this.path === kubeconfigPath ? defaultKubeconfig : ''),
+        task.system.files.read(this.path) ?? (this.path === defaultPath ? defaultKubeconfig : ''),
       );
       this.fields = isObject(fields) ? fields : { apiVersion: 'v1', kind: 'Config' };
     } catch (error) {

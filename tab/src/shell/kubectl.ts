@@ -5,7 +5,7 @@ import { waitForAbort } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
-import { fork, killable, onAbort, pathOf, terminatedCode } from '../pods/system/task.js';
+import { fork, runKillable, onAbort, pathOf, terminatedCode } from '../pods/system/task.js';
 import { Tty } from '../pods/system/tty.js';
 import { createApiTransport } from './api-transport.js';
 import { createCommandWorld } from './command-world.js';
@@ -25,10 +25,10 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
       !word.startsWith('-') && !/^(-n|--(namespace|context|kubeconfig|as))$/.test(args[at - 1] ?? ''),
   );
   const work = (child: Task) =>
-    killable(child, new AbortController(), terminatedCode, (killableTask) => invoke(session, killableTask, args, verb));
-  const listens =
+    runKillable(child, new AbortController(), terminatedCode, (killableTask) => runKubectl(session, killableTask, args, verb));
+  const opensLocalPort =
     (verb === 'proxy' || verb === 'port-forward') && !args.some((word) => /^(-h|--help)$/.test(word));
-  return listens && task.stdin instanceof Tty ? runInBackground(session, task, work) : work(task);
+  return opensLocalPort && task.stdin instanceof Tty ? runInBackground(session, task, work) : work(task);
 }
 
 /**
@@ -40,14 +40,14 @@ async function runInBackground(
   task: Task,
   work: (task: Task) => Promise<number>,
 ): Promise<number> {
-  const listening = new AbortController();
+  const firstOutput = new AbortController();
   const stdout = (text: string) => {
     task.stdout(text);
-    listening.abort();
+    firstOutput.abort();
   };
   const job = jobs.start({ ...task, stdout }, task.title ?? '', (child) => fork(child, 'kubectl', work));
   const removeAbortListener = onAbort(task.signal, () => job.killer.abort());
-  const code = await Promise.race([job.exited, waitForAbort(listening.signal)]).finally(removeAbortListener);
+  const code = await Promise.race([job.exited, waitForAbort(firstOutput.signal)]).finally(removeAbortListener);
   if (typeof code === 'number') return code;
   task.stderr(
     `Running in the background, so you can use curl in this terminal. To stop it, run 'kill %${job.number}'.\n`,
@@ -98,7 +98,7 @@ function resolveContext(task: Task, contextName: string | undefined) {
   return { namespace: String(contextEntry.namespace || 'default'), flags: flags.flat() };
 }
 
-async function invoke(
+async function runKubectl(
   session: Session,
   task: Task,
   rawArgs: readonly string[],

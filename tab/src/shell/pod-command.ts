@@ -18,9 +18,9 @@ export async function runPodCommand(
     head: { method: 'POST', path, query, headers },
     payload: noBytes,
   });
-  const input = stdin ? forwardStdin(task, stream, tty) : undefined;
+  const stdinForwarder = stdin ? forwardStdin(task, stream, tty) : undefined;
   const stdout = (text: string) => {
-    input?.onOutput();
+    stdinForwarder?.onOutput();
     task.stdout(text);
   };
   const status = await printUntilStatus({ ...task, stdout }, stream)
@@ -29,7 +29,7 @@ export async function runPodCommand(
         ? new ConnectionError(`error: the connection to the container broke: ${error.message}`)
         : error;
     })
-    .finally(input?.stop);
+    .finally(stdinForwarder?.stop);
   if (isStatus(status)) return status;
   throw new ConnectionError('error: the connection to the container broke');
 }
@@ -39,23 +39,23 @@ export async function runPodCommand(
  * Ctrl+C terminates kubectl.
  */
 function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
-  const keyboard = stdin instanceof Tty ? stdin : undefined;
+  const terminal = stdin instanceof Tty ? stdin : undefined;
   const send = (text: string, end = false) =>
     stream.send({ head: { channel: channels.stdin, end }, payload: Buffer.from(text) });
   let isStopped = false;
   let release: (() => void) | undefined;
-  const interrupt = () => {
+  const sendInterrupt = () => {
     release?.();
     send(controlKeys.interrupt);
   };
   const onOutput = () => {
     release?.();
-    if (tty && !isStopped) release = keyboard?.onInterrupt(interrupt);
+    if (tty && !isStopped) release = terminal?.onInterrupt(sendInterrupt);
   };
   const stop = () => {
     isStopped = true;
     release?.();
-    keyboard?.dropReader();
+    terminal?.dropReader();
   };
   const pump = async () => {
     do {

@@ -10,7 +10,7 @@ import { Pipe } from '../pods/system/pipe.js';
 import {
   exitCodeIfKilled,
   interruptedCode,
-  killable,
+  runKillable,
   notFoundCode,
   pathOf,
   printLines,
@@ -73,7 +73,7 @@ export function startShell(context: ShellEnvironment): Shell {
     mounts: ['/.kube', '/tmp'].map((path) => ({ containerPath: path, hostPath: path })),
   };
   const history: string[] = [];
-  const machine = {
+  const baseSystem = {
     world,
     files: new Files(context.files, { node: hiddenMounts }),
     tasks: new Set<Task>(),
@@ -84,7 +84,7 @@ export function startShell(context: ShellEnvironment): Shell {
     aliases: new Map(),
     functions: new Map(),
   };
-  let lastCode = 0;
+  let lastExitCode = 0;
   const run = async (line: string, io: CommandIo) => {
     const session: Session = { context, io, settings, ports, jobs: persistentState.jobs, cleanups: [] };
     const programs = new Map<string, Program>(Object.entries(standalonePrograms));
@@ -93,10 +93,10 @@ export function startShell(context: ShellEnvironment): Shell {
     programs.set('history', (task) => printLines(task, history));
     for (const [name, program] of Object.entries(sessionPrograms))
       programs.set(name, (task, args) => program(session, task, args));
-    const client = context.pods.outsideClient(world, settings.namespace);
-    const system = { ...machine, programs, client: ports.wrapClient({ client, world }) };
-    const shell = new Interpreter({ args: ['sh'], lastCode, ...persistentState });
-    lastCode = await killable(
+    const client = context.pods.externalClient(world, settings.namespace);
+    const system = { ...baseSystem, programs, client: ports.wrapClient({ client, world }) };
+    const shell = new Interpreter({ args: ['sh'], lastExitCode, ...persistentState });
+    lastExitCode = await runKillable(
       {
         ...io,
         system,
@@ -108,7 +108,7 @@ export function startShell(context: ShellEnvironment): Shell {
       interruptedCode,
       async (task) => shell.runScript(task, await readContinuationLines(task, line)),
     ).catch(exitCodeIfKilled(io.signal, interruptedCode));
-    const code = lastCode;
+    const code = lastExitCode;
     await Promise.all(session.cleanups);
     return code;
   };
@@ -122,7 +122,7 @@ export function startShell(context: ShellEnvironment): Shell {
           reader,
           programs,
           env,
-          files: machine.files,
+          files: baseSystem.files,
           aliases: persistentState.aliases,
           ...settings,
         },

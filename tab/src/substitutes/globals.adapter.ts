@@ -12,7 +12,7 @@ declare const self: { readonly scheduler?: { yield?(): Promise<void> } };
  * Every Nth immediate uses postMessage(), because scheduler.yield() has a higher priority and would starve
  * messages from the dashboard.
  */
-const messageEvery = 32;
+const postMessageEvery = 32;
 let immediateCount = 0;
 const pendingImmediates: Immediate[] = [];
 const { port1, port2 } = new MessageChannel();
@@ -25,7 +25,7 @@ export function setImmediate(callback: () => void): Immediate {
   const immediate = { callback };
   pendingImmediates.push(immediate);
   immediateCount += 1;
-  if (self.scheduler?.yield === undefined || immediateCount % messageEvery === 0) port2.postMessage(0);
+  if (self.scheduler?.yield === undefined || immediateCount % postMessageEvery === 0) port2.postMessage(0);
   else void self.scheduler.yield().then(runNext);
   return immediate;
 }

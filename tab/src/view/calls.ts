@@ -5,7 +5,7 @@ import type { ActiveRun } from './routes.js';
 
 /** Returns the methods that the dashboard can call on the Web Worker, once the simulated cluster is ready. */
 export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
-  const applyInput = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
+  const applyInput = (input: Input) => player.runExclusive(async () => void (await run.apply(input)));
   return {
     pause: () => player.updateSettings({ paused: true }),
     resume: () => player.updateSettings({ paused: false }),
@@ -13,15 +13,15 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     setHidden: (hidden) => player.updateSettings({ hidden }),
     step: async (filter) => {
       await player.updateSettings({ paused: true });
-      return player.inTurn(() => run.step(filter));
+      return player.runExclusive(() => run.step(filter));
     },
     pending: async (filter) => run.messages.pending(filter),
     drop: (message) =>
-      player.inTurn(async () => {
+      player.runExclusive(async () => {
         if (run.messages.find(message) === undefined) throw new TabError('This message has already arrived.');
         await run.apply({ type: 'drop', message });
       }),
-    run: (line) => player.inTurn(() => run.apply({ type: 'command', line })),
+    run: (line) => player.runExclusive(() => run.apply({ type: 'command', line })),
     interrupt: (id) => applyInput({ type: 'cancel', of: id }),
     type: (id, text) => applyInput({ type: 'typed', of: id, text }),
     finishEdit: (id, text) => applyInput({ type: 'edited', of: id, text }),
@@ -30,7 +30,7 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     saveFile: (name, text) => applyInput({ type: 'file', name, text }),
     openStreams: async () => run.user.unattachedStreams(),
     moment: (atMs) =>
-      player.inTurn(() =>
+      player.runExclusive(() =>
         encodeMoment(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000))),
       ),
   };

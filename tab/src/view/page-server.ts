@@ -1,6 +1,6 @@
 import type { FromWorker, InitialState, Phase, Site, ToWorker } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
-import { limits, TabError } from '../run/inputs.js';
+import { runLimits, TabError } from '../run/inputs.js';
 import { decodeMoment, encodeMoment, type Moment } from '../run/moment.js';
 import { Player } from '../run/player.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replica.js';
@@ -10,14 +10,14 @@ import { type ActiveRun, type Exchange, reloadReason, serveRequest, serveSocket 
 import { startViewer } from './viewer.js';
 
 const progressEveryMs = 100;
-const timeLimitNotice = `A cluster in a tab runs for at most ${limits.runUsMax / 3_600e6} hours. Rewind it, or start over.`;
+const timeLimitNotice = `A cluster in a tab runs for at most ${runLimits.runUsMax / 3_600e6} hours. Rewind it, or start over.`;
 
 type DashboardMessage = Extract<ToWorker, { id: number }>;
 export type Post = (message: FromWorker) => void;
 
 interface OpenExchange extends Exchange {
   /** Aborts when the exchange is closed. */
-  readonly over: AbortController;
+  readonly closeController: AbortController;
 }
 
 /**
@@ -29,7 +29,7 @@ export class DashboardServer {
   readonly #playing: Promise<ActiveRun & RunWithTranscript>;
   readonly #exchanges = new Map<number, OpenExchange>();
   #phase: Phase = { type: 'starting' };
-  #mayReplay = true;
+  #shouldContinueReplay = true;
   #unfollowTranscript = () => {};
 
   constructor(site: Site, initialState: InitialState, post: Post, replayer = new Replayer()) {
@@ -40,12 +40,12 @@ export class DashboardServer {
 
   /** Reconnects a reloaded dashboard to the existing run. */
   async attach(post: Post): Promise<void> {
-    for (const { over } of this.#exchanges.values()) over.abort(reloadReason);
+    for (const { closeController } of this.#exchanges.values()) closeController.abort(reloadReason);
     this.#exchanges.clear();
     this.#unfollowTranscript();
     this.#post = post;
     const playing = await this.#playing;
-    await playing.player.inTurn(() => {
+    await playing.player.runExclusive(() => {
       playing.run.user.detach();
       this.#streamHistory(playing);
     });
@@ -70,16 +70,16 @@ export class DashboardServer {
   }
 
   #openExchange(id: number): Exchange {
-    const over = new AbortController();
+    const closeController = new AbortController();
     const exchange: OpenExchange = {
-      over,
-      signal: over.signal,
+      closeController,
+      signal: closeController.signal,
       reply: (reply) => {
-        if (over.signal.aborted) return;
+        if (closeController.signal.aborted) return;
         this.#post({ type: 'reply', id, reply });
         if (reply.type !== 'end') return;
         this.#exchanges.delete(id);
-        over.abort();
+        closeController.abort();
       },
     };
     this.#exchanges.set(id, exchange);
@@ -87,7 +87,7 @@ export class DashboardServer {
   }
 
   async #serve(message: DashboardMessage, exchange: Exchange): Promise<void> {
-    if (message.type === 'call' && message.name === 'stopReplay') this.#mayReplay = false;
+    if (message.type === 'call' && message.name === 'stopReplay') this.#shouldContinueReplay = false;
     const playing = await this.#playing;
     switch (message.type) {
       case 'call': {
@@ -144,7 +144,7 @@ export class DashboardServer {
         reportAtMs = realClock.monotonicMs() + progressEveryMs;
         this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });
       }
-      return this.#mayReplay;
+      return this.#shouldContinueReplay;
     });
     return { startedRun, notice: this.#divergenceNotice(startedRun.run, moment) };
   }
@@ -159,7 +159,7 @@ export class DashboardServer {
           : 'The recorded actions were replayed, but the cluster may differ from the original.';
       return `This link is from another version (kubelab ${moment.version}, build ${moment.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
     }
-    if (!this.#mayReplay || moment.hash === '' || moment.hash === hash) return undefined;
+    if (!this.#shouldContinueReplay || moment.hash === '' || moment.hash === hash) return undefined;
     return 'Replaying the recorded actions produced different messages. The cluster may differ.';
   }
 

@@ -44,14 +44,14 @@ export async function serveRequest(
   const { path } = splitUrl(request.url);
   if (!path.startsWith(dashboardPrefix)) {
     if (request.method === 'GET') return replyToRead(reply, viewer.api, request, signal);
-    await player.inTurn(() => run.apply({ type: 'request', ...request }, reply));
+    await player.runExclusive(() => run.apply({ type: 'request', ...request }, reply));
     return;
   }
   const body: unknown = JSON.parse(request.body ?? '{}');
   const rpcCall = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
   if (rpcCall === undefined || readsOnly(rpcCall.method))
     return replyJson(reply, () => viewer.handleRequest(path.slice(dashboardPrefix.length), body));
-  await player.inTurn(() => run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply));
+  await player.runExclusive(() => run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply));
 }
 
 export async function serveSocket(playing: ActiveRun, url: string, exchange: Exchange): Promise<void> {
@@ -63,7 +63,7 @@ export async function serveSocket(playing: ActiveRun, url: string, exchange: Exc
   if (path !== `${dashboardPrefix}live` && path !== `${dashboardPrefix}stream`)
     throw new TabError("Simulated pods have no terminal. Use 'kubectl exec POD -- COMMAND'.");
   exchange.reply({ type: 'head', status: 200 });
-  if (path === `${dashboardPrefix}live`) attachHandler(live.join(), exchange);
+  if (path === `${dashboardPrefix}live`) attachHandler(live.createLiveHandler(), exchange);
   else if (readsOnly(method)) attachHandler(live.relay(component, method), exchange);
   else
     exchange.receive = (head) =>
@@ -75,9 +75,9 @@ function attachHandler(handler: SocketHandler, exchange: Exchange): void {
     exchange.reply({ type: 'data', text });
     return true;
   };
-  exchange.receive = (value) => handler.message(value);
+  exchange.receive = (value) => handler.onMessage(value);
   exchange.signal.addEventListener('abort', () => handler.onClose());
-  handler.opened(send, () => exchange.reply({ type: 'end' }));
+  handler.onOpen(send, () => exchange.reply({ type: 'end' }));
 }
 
 async function serveRecordedStream(
@@ -85,12 +85,12 @@ async function serveRecordedStream(
   stream: OpenStream,
   { reply, signal }: Exchange,
 ): Promise<void> {
-  const id = await player.inTurn(
+  const id = await player.runExclusive(
     () => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply),
   );
   await waitForAbort(signal);
   if (signal.reason === reloadReason) return;
-  await player.inTurn(async () => {
+  await player.runExclusive(async () => {
     if (run.user.isRunning(id)) await run.apply({ type: 'cancel', of: id });
   });
 }

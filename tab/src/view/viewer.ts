@@ -26,7 +26,7 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   const context = { world, telemetry: silentTelemetry(world, 'dashboard', viewerName), links: createLinks() };
   // The viewer joins the apiservers' group, because kubelets serve logs and usage only to that group.
   const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
-  const store = cluster.mirror.reader();
+  const store = cluster.storeMirror.reader();
   const config = simulatedApiserverConfig({
     ...context,
     name: viewerName,
@@ -39,10 +39,10 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   const live = createLiveData(context, calls, () => undefined);
   const visitor = cluster.user.tls.identity;
   const user = { name: visitor.commonName, groups: [...visitor.organizations, 'system:authenticated'] };
-  const mint = () => {
+  const mintToken = () => {
     throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
   };
-  const dependencies = { world, calls, live, store, sessions: { mint }, isTestCluster: undefined };
+  const dependencies = { world, calls, live, store, sessions: { mintToken }, isTestCluster: undefined };
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
     live,

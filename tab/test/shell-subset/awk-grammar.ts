@@ -1,6 +1,6 @@
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomConversion, randomDecimal, inputName, regex } from './text-grammar.js';
+import { randomConversion, randomDecimal, randomInputName, regex } from './text-grammar.js';
 
 /**
  * Generates random awk programs, with which shell-subset.test.ts compares the simulated awk with mawk.
@@ -16,31 +16,31 @@ class AwkGrammar {
 
   program({ hasLoops }: { readonly hasLoops: boolean }): string {
     const choose = this.#choose;
-    const action = (jumps: string) =>
-      `{ ${choose.many(1, 3, () => this.#statement(hasLoops ? 2 : 0, jumps), choose.one('; ', '\n'))} }`;
+    const action = (jumpStatement: string) =>
+      `{ ${choose.repeat(1, 3, () => this.#statement(hasLoops ? 2 : 0, jumpStatement), choose.oneOf('; ', '\n'))} }`;
     const pattern = () =>
-      choose.one(
+      choose.oneOf(
         () => this.#randomCondition(1),
         () => `${this.#randomCondition(0)}, ${this.#randomCondition(0)}`,
       );
     const rule = () =>
-      choose.one(
+      choose.oneOf(
         pattern,
         () => action('next'),
         () => action('next'),
         () => `${pattern()} ${action('next')}`,
       );
     const begin = choose.maybe(
-      `BEGIN { ${choose.one('FS = ":"', 'OFS = "-"', 'ORS = "|"', 'x = 2', 'FS = "[,:]+"')} }\n`,
+      `BEGIN { ${choose.oneOf('FS = ":"', 'OFS = "-"', 'ORS = "|"', 'x = 2', 'FS = "[,:]+"')} }\n`,
     );
-    return `${begin}${choose.many(1, 2, rule, '\n')}${choose.maybe(`\nEND ${action('exit')}`)}`;
+    return `${begin}${choose.repeat(1, 2, rule, '\n')}${choose.maybe(`\nEND ${action('exit')}`)}`;
   }
 
-  #statement(depth: number, jumps: string): string {
+  #statement(depth: number, jumpStatement: string): string {
     const choose = this.#choose;
     const value = () => this.#randomValue(2);
-    const print = () => `print ${choose.many(0, 3, value, ', ')}`;
-    const target = () => choose.one('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#randomKey()}]`);
+    const print = () => `print ${choose.repeat(0, 3, value, ', ')}`;
+    const target = () => choose.oneOf('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#randomKey()}]`);
     const simple = [
       print,
       print,
@@ -50,22 +50,22 @@ class AwkGrammar {
         `printf("${randomConversion(choose, 'feg')} ${randomConversion(choose, 'xXo')} %c\\n", ${randomDecimal(choose)}, NR, 64 + NR)`,
       () => `{ y = ${value()}; ${target()} = y; print }`,
       () =>
-        `{ ${choose.word('x $2 list[$1]')}${choose.one('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
+        `{ ${choose.word('x $2 list[$1]')}${choose.oneOf('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
       () => `{ NF = ${choose.integer(0, 4)}; print; print NF }`,
       () =>
-        `{ y = ${choose.word('sub gsub')}(${this.#regex()}, "${choose.one('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
+        `{ y = ${choose.word('sub gsub')}(${this.#regex()}, "${choose.oneOf('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
       () =>
-        `{ y = split(${this.#randomField()}, parts${choose.one('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
+        `{ y = split(${this.#randomField()}, parts${choose.oneOf('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
       () =>
-        `{ ${choose.one('delete list[$1]', 'delete list', 'list[NR, 1]', 'y = list[$2]')}; y = 0; for (key in list) y++; print y }`,
-      () => `if (${this.#randomCondition(1)}) ${choose.one(jumps, jumps, 'exit 3')}`,
+        `{ ${choose.oneOf('delete list[$1]', 'delete list', 'list[NR, 1]', 'y = list[$2]')}; y = 0; for (key in list) y++; print y }`,
+      () => `if (${this.#randomCondition(1)}) ${choose.oneOf(jumpStatement, jumpStatement, 'exit 3')}`,
     ];
-    if (depth === 0) return choose.one(...simple);
-    const body = (innerJump: string) => `{ ${choose.many(1, 2, () => this.#statement(depth - 1, innerJump), '; ')} }`;
+    if (depth === 0) return choose.oneOf(...simple);
+    const body = (innerJump: string) => `{ ${choose.repeat(1, 2, () => this.#statement(depth - 1, innerJump), '; ')} }`;
     const counter = `i${depth}`;
-    return choose.one(
+    return choose.oneOf(
       ...simple,
-      () => `if (${this.#randomCondition(1)}) ${body(jumps)}${choose.maybe(` else ${body(jumps)}`)}`,
+      () => `if (${this.#randomCondition(1)}) ${body(jumpStatement)}${choose.maybe(` else ${body(jumpStatement)}`)}`,
       () => `if (${this.#randomCondition(1)}) print "yes"; else print "no"`,
       () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.word('break continue'))}`,
       () => `{ ${counter} = 2; while (${counter}-- > 0) ${body(choose.word('break continue'))} }`,
@@ -92,14 +92,14 @@ class AwkGrammar {
   #randomNumber(depth: number): string {
     const choose = this.#choose;
     const leaf = () =>
-      choose.one(
+      choose.oneOf(
         () => choose.word('NR NF FNR 0 1 2 10 0.1 2.5 1e2 unset "3x" length($1)'),
         () => `(${this.#randomField()} % 1000)`,
       );
     if (depth === 0) return leaf();
     const operand = () => this.#randomNumber(depth - 1);
     // Adding 0 avoids a negative zero, which versions of mawk print differently.
-    return choose.one(
+    return choose.oneOf(
       () => `(${operand()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
       () => `(-${leaf()} ^ 2 + 0)`,
       () => `(int(${operand()}) + 0)`,
@@ -111,13 +111,13 @@ class AwkGrammar {
   #randomValue(depth: number): string {
     const choose = this.#choose;
     const leaf = () =>
-      choose.one(
+      choose.oneOf(
         () => this.#randomField(),
         () => choose.word('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
       );
     if (depth === 0) return leaf();
     const operand = () => this.#randomValue(depth - 1);
-    return choose.one(
+    return choose.oneOf(
       leaf,
       leaf,
       () => this.#randomNumber(depth),
@@ -125,7 +125,7 @@ class AwkGrammar {
       () => `(${this.#randomCondition(depth - 1)})`,
       () => `(${this.#randomCondition(depth - 1)} ? ${operand()} : ${operand()})`,
       () => `${choose.word('toupper tolower length')}(${operand()})`,
-      () => `substr(${operand()}, ${choose.integer(1, 4)}${choose.one('', `, ${choose.integer(0, 3)}`)})`,
+      () => `substr(${operand()}, ${choose.integer(1, 4)}${choose.oneOf('', `, ${choose.integer(0, 3)}`)})`,
     );
   }
 
@@ -133,30 +133,30 @@ class AwkGrammar {
     const choose = this.#choose;
     const simple = [
       () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
-      () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.one(() => this.#regex(), '"^a"')}`,
+      () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#regex(), '"^a"')}`,
       () =>
-        `${choose.maybe('!')}${choose.one(
+        `${choose.maybe('!')}${choose.oneOf(
           () => this.#randomField(),
           () => this.#regex(),
         )}`,
       () => `(${this.#randomKey()}) in list`,
       () => `NR ${choose.word('== >')} ${choose.integer(1, 3)}`,
     ];
-    if (depth === 0) return choose.one(...simple);
-    return choose.one(
+    if (depth === 0) return choose.oneOf(...simple);
+    return choose.oneOf(
       ...simple,
       () => `${this.#randomCondition(0)} ${choose.word('&& ||')} ${this.#randomCondition(depth - 1)}`,
     );
   }
 }
 
-function invocation(choose: Chooser, program: string): string {
-  const options = choose.one('', '', '-F: ', '-F, ', "-F'\\t' ", "-F'[ :]' ", '-v x=1.10 ', '-v OFS=, ');
-  return `awk ${options}${quote(program)} ${choose.many(1, 2, () => inputName(choose), ' ')}`;
+function buildAwkCommand(choose: Chooser, program: string): string {
+  const options = choose.oneOf('', '', '-F: ', '-F, ', "-F'\\t' ", "-F'[ :]' ", '-v x=1.10 ', '-v OFS=, ');
+  return `awk ${options}${quote(program)} ${choose.repeat(1, 2, () => randomInputName(choose), ' ')}`;
 }
 
 export function randomAwkScript(choose: Chooser): string {
-  return invocation(choose, new AwkGrammar(choose).program({ hasLoops: true }));
+  return buildAwkCommand(choose, new AwkGrammar(choose).program({ hasLoops: true }));
 }
 
 /**
@@ -167,6 +167,6 @@ export function mutatedAwkScript(choose: Chooser): string {
   const tokens = String.raw`\ " / ( ) [ ] { } , ; ! - + ++ = < ~ ? : $ # % . x`;
   for (;;) {
     const mutant = choose.mutate(new AwkGrammar(choose).program({ hasLoops: false }), tokens);
-    if (!/[>|]/.test(mutant)) return invocation(choose, mutant);
+    if (!/[>|]/.test(mutant)) return buildAwkCommand(choose, mutant);
   }
 }

@@ -9,12 +9,12 @@ export class Chooser {
   }
 
   /** Both bounds are included. */
-  integer(least: number, max: number): number {
-    return least + this.#random.int(max - least + 1);
+  integer(min: number, max: number): number {
+    return min + this.#random.int(max - min + 1);
   }
 
   /** Picks a random choice. If the choice is a function, returns its result. */
-  one(...choices: readonly (string | (() => string))[]): string {
+  oneOf(...choices: readonly (string | (() => string))[]): string {
     const choice = choices[this.#random.int(choices.length)];
     if (choice === undefined) throw new Error('there is nothing to choose from');
     return typeof choice === 'string' ? choice : choice();
@@ -22,16 +22,16 @@ export class Chooser {
 
   /** Returns one of the space-separated words. */
   word(words: string): string {
-    return this.one(...words.split(' '));
+    return this.oneOf(...words.split(' '));
   }
 
   /** Returns the text with a probability of one third, and otherwise ''. */
   maybe(text: string): string {
-    return this.one(text, '', '');
+    return this.oneOf(text, '', '');
   }
 
-  many(least: number, max: number, rule: () => string, separator = ''): string {
-    return Array.from({ length: this.integer(least, max) }, rule).join(separator);
+  repeat(min: number, max: number, rule: () => string, separator = ''): string {
+    return Array.from({ length: this.integer(min, max) }, rule).join(separator);
   }
 
   /** Inserts, replaces or deletes a token at one or two random positions. */
@@ -39,8 +39,8 @@ export class Chooser {
     let mutant = text;
     for (let remainingEdits = this.integer(1, 2); remainingEdits > 0; remainingEdits--) {
       const position = this.integer(0, mutant.length);
-      const inserted = this.one('', ' ', ...tokens.split(' '));
-      mutant = mutant.slice(0, position) + inserted + mutant.slice(position + this.integer(0, 1));
+      const insertedToken = this.oneOf('', ' ', ...tokens.split(' '));
+      mutant = mutant.slice(0, position) + insertedToken + mutant.slice(position + this.integer(0, 1));
     }
     return mutant;
   }

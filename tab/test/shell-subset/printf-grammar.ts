@@ -9,12 +9,12 @@ import { randomConversion, randomDecimal } from './text-grammar.js';
  * Returns a format string, followed by enough arguments to apply the format up to twice. The last arguments
  * may be missing.
  */
-function formatAndArguments(choose: Chooser, letters: string): string[] {
-  const conversions = Array.from({ length: choose.integer(1, 3) }, () => randomConversion(choose, letters));
+function formatAndArguments(choose: Chooser, conversionLetters: string): string[] {
+  const conversions = Array.from({ length: choose.integer(1, 3) }, () => randomConversion(choose, conversionLetters));
   const randomArgument = (used: string): string => {
-    if (/[sbc]$/.test(used)) return choose.one('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
+    if (/[sbc]$/.test(used)) return choose.oneOf('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
     if (/[feEgG]$/.test(used)) return choose.maybe('-') + randomDecimal(choose);
-    return choose.one(
+    return choose.oneOf(
       () => String(choose.integer(-300, 70_000)),
       '0',
       '-42',
@@ -26,7 +26,7 @@ function formatAndArguments(choose: Chooser, letters: string): string[] {
     );
   };
   const values = [...conversions, ...conversions].map(randomArgument);
-  const randomText = () => choose.one('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
+  const randomText = () => choose.oneOf('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
   return [
     `[${conversions.map((used) => used + randomText()).join('')}]`,
     ...values.slice(0, choose.integer(0, values.length)),
@@ -40,7 +40,7 @@ export function printfScript(choose: Chooser): string {
 
 export function mutatedPrintfScript(choose: Chooser): string {
   const words = formatAndArguments(choose, 'sbcdiuoxX');
-  const mutated = choose.integer(0, words.length - 1);
+  const mutatedIndex = choose.integer(0, words.length - 1);
   const tokens = String.raw`% # * ' " . - 0 l h q \ \c \x4 \u41 \e \9 $ 1.5 z`;
-  return `printf ${words.map((word, index) => quote(index === mutated ? choose.mutate(word, tokens) : word)).join(' ')}`;
+  return `printf ${words.map((word, index) => quote(index === mutatedIndex ? choose.mutate(word, tokens) : word)).join(' ')}`;
 }

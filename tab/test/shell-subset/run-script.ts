@@ -35,7 +35,7 @@ export async function runSimulated(
   const system: System = {
     world,
     files: new Files(new Map(Object.entries(files))),
-    client: new SimulatedPods(simulation, { dnsIp: '10.96.0.10' }).outsideClient(world),
+    client: new SimulatedPods(simulation, { dnsIp: '10.96.0.10' }).externalClient(world),
     programs,
     tasks: new Set(),
     notFoundHint: '',

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are shell syntax
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { inputName, regex } from './text-grammar.js';
+import { randomInputName, regex } from './text-grammar.js';
 
 /**
  * Returns the setup of each generated script. The function `p` prints its arguments. The variables `a` and
@@ -10,7 +10,7 @@ import { inputName, regex } from './text-grammar.js';
 function prelude(choose: Chooser): string {
   const text = () =>
     quote(
-      choose.one(
+      choose.oneOf(
         'a b',
         ' a  b ',
         'a,b,,c',
@@ -24,7 +24,7 @@ function prelude(choose: Chooser): string {
         '-n',
       ),
     );
-  const args = choose.many(0, 3, () => choose.one(text, "''", 'z'), ' ');
+  const args = choose.repeat(0, 3, () => choose.oneOf(text, "''", 'z'), ' ');
   const variables = `a=${text()} b=${text()} n=${choose.integer(-3, 9)} m=${choose.integer(1, 3)} e=`;
   return `p() { printf '<%s>' $# "$@"; echo; }; : > out; ${variables}; set -- ${args}; `;
 }
@@ -34,7 +34,7 @@ function randomArithmetic(choose: Chooser, depth: number): string {
   if (depth === 0) return leaf();
   const operand = () => randomArithmetic(choose, depth - 1);
   const binary = () => `${operand()} ${choose.word('+ - * + - * < <= > >= == != && ||')} ${operand()}`;
-  return choose.one(
+  return choose.oneOf(
     leaf,
     binary,
     binary,
@@ -47,15 +47,15 @@ function randomArithmetic(choose: Chooser, depth: number): string {
 }
 
 function pattern(choose: Chooser): string {
-  return choose.many(1, 3, () =>
+  return choose.repeat(1, 3, () =>
     choose.word(`* * ? a b . , [ab] [!a] [a-c] [[:space:]] "*" \\? '.' "$b" $e`),
   );
 }
 
 function parameter(choose: Chooser): string {
   const name = () => choose.word('a a b e u 1 2');
-  const fallback = () => choose.one('', 'x', 'x y', '"x  y"', '$b', '"$b"', '*.txt');
-  return choose.one(
+  const fallback = () => choose.oneOf('', 'x', 'x y', '"x  y"', '$b', '"$b"', '*.txt');
+  return choose.oneOf(
     () => `\${${name()}}`,
     () => `\${${name()}}`,
     () => `\${#${name()}}`,
@@ -63,35 +63,35 @@ function parameter(choose: Chooser): string {
     () => `\${${choose.word('e u a')}${choose.word('= :=')}3}`,
     () => `\${${name()}${choose.word('# ## % %%')}${pattern(choose)}}`,
     () =>
-      `\${${name()}${choose.word('/ //')}${pattern(choose)}${choose.one('', '/', '/X', '/"x y"', '/$m')}}`,
+      `\${${name()}${choose.word('/ //')}${pattern(choose)}${choose.oneOf('', '/', '/X', '/"x y"', '/$m')}}`,
     () =>
-      `\${${name()}:${choose.one('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.word('0 2 m')}`)}}`,
+      `\${${name()}:${choose.oneOf('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.word('0 2 m')}`)}}`,
     () => `$((${randomArithmetic(choose, 2)}))`,
-    () => choose.one('$(echo "$a")', '$(printf "x y\\n\\n")', '`echo $b`', '$#'),
+    () => choose.oneOf('$(echo "$a")', '$(printf "x y\\n\\n")', '`echo $b`', '$#'),
   );
 }
 
 function randomWord(choose: Chooser): string {
   const quoted = () =>
-    `"${choose.many(0, 2, () => choose.one(() => parameter(choose), 'x', ' ', '\\$', '\\"', '\\x', "'", '*', '$*'))}"`;
+    `"${choose.repeat(0, 2, () => choose.oneOf(() => parameter(choose), 'x', ' ', '\\$', '\\"', '\\x', "'", '*', '$*'))}"`;
   const piece = () =>
-    choose.one(
+    choose.oneOf(
       () => parameter(choose),
       () => parameter(choose),
       quoted,
-      () => choose.one('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
+      () => choose.oneOf('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
     );
   const braces = () =>
     choose.word(
       '{a,b} x{,y}z {1..3} {03..1} {-1..01} {a,{b,c}}{1,2} {"$a",${b}} {a} {} {.items[*].a} ~ ~/x x=~/y',
     );
-  return choose.one(piece, piece, () => choose.many(2, 3, piece), braces);
+  return choose.oneOf(piece, piece, () => choose.repeat(2, 3, piece), braces);
 }
 
 function randomCondition(choose: Chooser): string {
   const text = () => choose.word('"$a" "$b" "$e" a ! -n =');
   const test = () =>
-    choose.one(
+    choose.oneOf(
       () => `${choose.word('-z -n')} ${text()}`,
       () => `${choose.word('-e -f -d -s')} ${choose.word('a.txt ab.txt none . ""')}`,
       () => `"$a" ${choose.word('= !=')} "$b"`,
@@ -99,38 +99,38 @@ function randomCondition(choose: Chooser): string {
     );
   const extendedTest = () =>
     choose.maybe('! ') +
-    choose.one(
+    choose.oneOf(
       test,
       () => `$a ${choose.word('== !=')} ${pattern(choose)}`,
       () => `$a =~ ${choose.word('^a (b|c)$ a.b "." [,:]+ a"*"')}`,
     );
-  return choose.one(
+  return choose.oneOf(
     'true',
     'false',
-    () => `[ ${choose.maybe('! ')}${choose.one(test, text)} ]`,
-    () => `[[ ${extendedTest()}${choose.many(0, 2, () => ` ${choose.word('&& ||')} ${extendedTest()}`)} ]]`,
+    () => `[ ${choose.maybe('! ')}${choose.oneOf(test, text)} ]`,
+    () => `[[ ${extendedTest()}${choose.repeat(0, 2, () => ` ${choose.word('&& ||')} ${extendedTest()}`)} ]]`,
     () => `((${randomArithmetic(choose, 2)}))`,
   );
 }
 
 function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
-  const words = () => choose.many(1, 3, () => randomWord(choose), ' ');
+  const words = () => choose.repeat(1, 3, () => randomWord(choose), ' ');
   const print = () => `p ${words()}`;
-  const separators = () => choose.one(',', "', '", ':', "''", "$'\\n'");
+  const separators = () => choose.oneOf(',', "', '", ':', "''", "$'\\n'");
   const value = () =>
-    choose.one(
+    choose.oneOf(
       () => parameter(choose),
       () => `"x${parameter(choose)}"`,
       '~/x:~',
       '{a,b}',
     );
-  return choose.one(
+  return choose.oneOf(
     print,
     print,
     print,
     () => randomCondition(choose),
     () =>
-      choose.one(
+      choose.oneOf(
         'echo $?',
         'p $@',
         'p x$*y',
@@ -142,18 +142,18 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
         'set -o pipefail',
         'set -- "$b" c',
       ),
-    () => `${choose.one('', 'export ')}${choose.word('a b')}=${value()}`,
+    () => `${choose.oneOf('', 'export ')}${choose.word('a b')}=${value()}`,
     () => `b=${value()} eval ${quote('p "$b"')}`,
     () => `{ old=$IFS; IFS=${separators()}; ${print()}; IFS=$old; }`,
     () =>
-      `{ ${choose.maybe(`IFS=${separators()} `)}read ${choose.maybe('-r ')}${choose.one('', 'a', 'a b')} ${choose.one('<<< "$a"', '<<< "x\\\\ y $b"', `< ${inputName(choose)}`)}; p $? "$a" "$b" "$REPLY"; }`,
+      `{ ${choose.maybe(`IFS=${separators()} `)}read ${choose.maybe('-r ')}${choose.oneOf('', 'a', 'a b')} ${choose.oneOf('<<< "$a"', '<<< "x\\\\ y $b"', `< ${randomInputName(choose)}`)}; p $? "$a" "$b" "$REPLY"; }`,
     () =>
-      `echo ${choose.one('', '-n ', '-e ', '-n -e ', '-eE ')}${choose.one(words, "'a\\tb\\x41\\0101\\101\\q'")}`,
+      `echo ${choose.oneOf('', '-n ', '-e ', '-n -e ', '-eE ')}${choose.oneOf(words, "'a\\tb\\x41\\0101\\101\\q'")}`,
     () => `{ ${print()} ${choose.word('> >> &>')} out; p "$(cat out)" > out; cat < out; }`,
-    () => `{ echo out; echo err >&2; } ${choose.one('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
-    () => `${randomCondition(choose)} && ${choose.one('exit 5', ...jumps, ...jumps)}`,
+    () => `{ echo out; echo err >&2; } ${choose.oneOf('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
+    () => `${randomCondition(choose)} && ${choose.oneOf('exit 5', ...jumps, ...jumps)}`,
     () =>
-      `grep -c${choose.maybe('i')}E ${quote(regex(choose, 'extended').replaceAll('\\t', 'b'))} ${inputName(choose)}`,
+      `grep -c${choose.maybe('i')}E ${quote(regex(choose, 'extended').replaceAll('\\t', 'b'))} ${randomInputName(choose)}`,
   );
 }
 
@@ -162,27 +162,27 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
   const simple = () => simpleCommand(choose, jumps);
   if (depth === 0) return simple();
   const list = (innerJumps: readonly string[]) =>
-    choose.many(1, 2, () => randomCommand(choose, depth - 1, innerJumps), choose.one('; ', '\n'));
+    choose.repeat(1, 2, () => randomCommand(choose, depth - 1, innerJumps), choose.oneOf('; ', '\n'));
   const body = () => `do ${list([...jumps, 'break', 'continue', 'break 2', 'continue 2'])}; done`;
   const otherBranches = () =>
     choose.maybe(`elif ${randomCondition(choose)}; then p elif; `) + choose.maybe(`else ${list(jumps)}; `);
   const counter = `i${depth}`;
-  return choose.one(
+  return choose.oneOf(
     simple,
     simple,
     () =>
       `{ ${choose.maybe('! ')}${randomCondition(choose)} ${choose.word('&& ||')} ${simple()} ${choose.word('&& ||')} ${simple()}; }`,
     () => `if ${list(jumps)}; then ${list(jumps)}; ${otherBranches()}fi`,
-    () => `for b${choose.one('', ` in ${choose.word('$a "$@" x{1,2} $e')}`)}; ${body()}`,
+    () => `for b${choose.oneOf('', ` in ${choose.word('$a "$@" x{1,2} $e')}`)}; ${body()}`,
     () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
     () =>
-      `${counter}=0; ${choose.one(`while ((${counter}++ < 2))`, `until [ $((${counter} += 1)) -gt 2 ]`)}; ${body()}`,
+      `${counter}=0; ${choose.oneOf(`while ((${counter}++ < 2))`, `until [ $((${counter} += 1)) -gt 2 ]`)}; ${body()}`,
     () => `case $a in ${pattern(choose)} | x) ${list(jumps)} ;; (${pattern(choose)}) ;; *) p other; esac`,
     () => `( ${list([])} )`,
     () => `p "$( ${list([])} )"`,
-    () => `{ ${list([])}; } | ${choose.one('cat', 'while read -r b; do p "$b"; done', '{ cat; false; }')}`,
+    () => `{ ${list([])}; } | ${choose.oneOf('cat', 'while read -r b; do p "$b"; done', '{ cat; false; }')}`,
     () =>
-      `f${depth}() { ${choose.one('', 'local a; ', 'local b=$1; ')}${list(['return', 'return 6'])}; }; f${depth} ${randomWord(choose)}`,
+      `f${depth}() { ${choose.oneOf('', 'local a; ', 'local b=$1; ')}${list(['return', 'return 6'])}; }; f${depth} ${randomWord(choose)}`,
   );
 }
 
@@ -190,7 +190,7 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
 export function shellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
   const hereDocument = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
-  return `${prelude(choose)}${choose.maybe(hereDocument)}${choose.many(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
+  return `${prelude(choose)}${choose.maybe(hereDocument)}${choose.repeat(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
 }
 
 /**
@@ -200,7 +200,7 @@ export function shellScript(choose: Chooser): string {
 export function mutatedShellScript(choose: Chooser): string {
   const tokens = String.raw`\ " ' { } [ ] , .. : - + = # % ! ^ @ * ? ~ 0 1 a`;
   for (;;) {
-    const line = choose.one(
+    const line = choose.oneOf(
       () => `p ${randomWord(choose)}`,
       () => `p ${randomWord(choose)}`,
       () => `${randomCondition(choose)}; p $?`,

@@ -5,13 +5,13 @@ import type { Chooser } from './chooser.js';
 const inputCount = 6;
 
 /** No word starts with a slash, so a script that mistakes one for a file name stays in its folder. */
-export function inputFiles(choose: Chooser): Record<string, string> {
+export function randomInputFiles(choose: Chooser): Record<string, string> {
   const word = () =>
     choose.word('a b ab abc aab ba Abc c cab 0 1 2 10 1.1 1.10 -3 07 1e2 2.5 10m a.b a,b a:b:c a::1 x*');
-  const line = () => choose.maybe(' ') + choose.many(0, 4, word, choose.one(' ', ' ', '  ', '\t', ':', ','));
+  const line = () => choose.maybe(' ') + choose.repeat(0, 4, word, choose.oneOf(' ', ' ', '  ', '\t', ':', ','));
   const inputs = Array.from({ length: inputCount }, (_, index) => [
     `in${index}`,
-    choose.many(index === 0 ? 0 : 2, 7, line, '\n') + (index % 3 === 0 ? '' : '\n'),
+    choose.repeat(index === 0 ? 0 : 2, 7, line, '\n') + (index % 3 === 0 ? '' : '\n'),
   ]);
   return {
     ...Object.fromEntries(inputs),
@@ -23,48 +23,48 @@ export function inputFiles(choose: Chooser): Record<string, string> {
   };
 }
 
-export const inputName = (choose: Chooser): string => `in${choose.integer(0, inputCount - 1)}`;
+export const randomInputName = (choose: Chooser): string => `in${choose.integer(0, inputCount - 1)}`;
 
 export type RegexDialect = 'basic' | 'extended' | 'awk';
 
 /** With `repeatsGroups: false`, the groups can be used in a replacement. */
 export function regex(choose: Chooser, dialect: RegexDialect, { repeatsGroups = true } = {}): string {
-  const operator = (text: string) => (dialect === 'basic' ? text.replace(/[(){}|+?]/g, '\\$&') : text);
+  const escapeOperator = (text: string) => (dialect === 'basic' ? text.replace(/[(){}|+?]/g, '\\$&') : text);
   // Before 2023, mawk had no intervals.
-  const repetition = () => operator(choose.word(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));
+  const repetition = () => escapeOperator(choose.word(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));
   const character = () =>
-    choose.one(
+    choose.oneOf(
       () => choose.word('a a b b c 1 0 : , .'),
       () =>
         choose.word(
           String.raw`. \. \* \t [ab] [^a] [a-c] [0-9] [^,:] []a] [a-] [[:alpha:]] [[:space:]] [^[:digit:]b]`,
         ),
-      () => (dialect === 'awk' ? choose.one(' ', '[ \\t]', '\\/') : choose.word(String.raw`\w \s \S \W a b`)),
+      () => (dialect === 'awk' ? choose.oneOf(' ', '[ \\t]', '\\/') : choose.word(String.raw`\w \s \S \W a b`)),
     );
-  const sequence = () => choose.many(1, 2, () => character() + choose.maybe(repetition()));
+  const sequence = () => choose.repeat(1, 2, () => character() + choose.maybe(repetition()));
   const group = () =>
-    operator('(') +
-    choose.many(1, 2, sequence, operator('|')) +
-    operator(')') +
+    escapeOperator('(') +
+    choose.repeat(1, 2, sequence, escapeOperator('|')) +
+    escapeOperator(')') +
     (repeatsGroups ? choose.maybe(repetition()) : '');
   const branch = () =>
-    choose.one('^', '', '', '') +
-    choose.many(1, 2, () => choose.one(sequence, sequence, group)) +
-    choose.one('$', '', '', '');
-  return choose.one(branch, branch, () => branch() + operator('|') + branch());
+    choose.oneOf('^', '', '', '') +
+    choose.repeat(1, 2, () => choose.oneOf(sequence, sequence, group)) +
+    choose.oneOf('$', '', '', '');
+  return choose.oneOf(branch, branch, () => branch() + escapeOperator('|') + branch());
 }
 
 /** Returns a random printf conversion, such as `%-5d`, that ends with one of `letters`. */
 export function randomConversion(choose: Chooser, letters: string): string {
-  const letter = choose.one(...letters);
-  const flags = 'sbc'.includes(letter) ? choose.maybe('-') : choose.many(0, 2, () => choose.one(...'-+ 0'));
+  const letter = choose.oneOf(...letters);
+  const flags = 'sbc'.includes(letter) ? choose.maybe('-') : choose.repeat(0, 2, () => choose.oneOf(...'-+ 0'));
   const precision = letter === 'c' ? '' : choose.maybe(`.${choose.integer(0, 7)}`);
-  return `%${flags}${choose.one('', String(choose.integer(1, 12)))}${precision}${letter}`;
+  return `%${flags}${choose.oneOf('', String(choose.integer(1, 12)))}${precision}${letter}`;
 }
 
 export function randomDecimal(choose: Chooser): string {
   const digits = () => String(choose.integer(0, 10 ** choose.integer(1, 6)));
-  return choose.one(
+  return choose.oneOf(
     digits,
     () => `${digits()}.${digits()}`,
     () => choose.word('0.5 1.5 2.5 0.125 2.675 99999.95 999999.5 1e-5 0.0001 1.25e3'),

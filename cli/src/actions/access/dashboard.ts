@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { dashboardLink, linkFromKubeconfig } from '../../features/access/dashboard-link.js';
+import { dashboardLink, createLinkFromKubeconfig } from '../../features/access/dashboard-link.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface DashboardOptions {
@@ -30,18 +30,18 @@ export async function printDashboardLink(
   const link =
     kubeconfig === undefined
       ? await dashboardLink(await requireCluster(host.world, dataDirectory))
-      : await linkFromKubeconfig(host, kubeconfig, port);
+      : await createLinkFromKubeconfig(host, kubeconfig, port);
   host.terminal.print(link);
   if (!open) return;
   if (dataDirectory === stateDirectory)
     return host.terminal.progress(
       'this command runs in a container, which cannot start your browser; open the link above yourself',
     );
-  const opener = host.env.BROWSER ?? (host.env.WSL_DISTRO_NAME === undefined ? 'xdg-open' : 'wslview');
+  const browserCommand = host.env.BROWSER ?? (host.env.WSL_DISTRO_NAME === undefined ? 'xdg-open' : 'wslview');
   const environment = Object.entries(host.env).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value]],
   );
-  const exitCode = await host.runForeground(opener, [link], Object.fromEntries(environment));
+  const exitCode = await host.runForeground(browserCommand, [link], Object.fromEntries(environment));
   if (exitCode !== 0)
-    throw new UsageError(`'${opener}' could not open the browser; open the link above yourself`);
+    throw new UsageError(`'${browserCommand}' could not open the browser; open the link above yourself`);
 }

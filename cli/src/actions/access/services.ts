@@ -50,12 +50,12 @@ export async function printServiceUrls(
       );
     throw new UsageError(`there is no Service or Ingress ${name} in ${scopeText}`);
   }
-  const marked = urls.map((url) =>
+  const annotatedUrls = urls.map((url) =>
     url.type !== 'Ingress' && withoutEndpoints.includes(`${url.namespace}/${url.name}`)
       ? { ...url, withoutEndpoints: true }
       : url,
   );
-  if (options.output === 'json') host.terminal.print(JSON.stringify(marked, undefined, 2));
+  if (options.output === 'json') host.terminal.print(JSON.stringify(annotatedUrls, undefined, 2));
   else if (urls.length === 0)
     host.terminal.print(`No NodePorts, load balancers or Ingresses in ${scopeText}.`);
   else for (const line of formatUrlTable(urls, allNamespaces)) host.terminal.print(line);

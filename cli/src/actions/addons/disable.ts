@@ -29,12 +29,12 @@ export async function disable(
     await remove(`the objects of ${name}`, present.toReversed());
     const { items: crds } = await client.for(crdKind).list({ labelSelector: `${addonLabel}=${name}` });
     // Keeps CRDs that are in use, because deleting a CRD also deletes all its objects.
-    const inUse = deleteRoutes ? [] : await listCustomResources(client, crds);
-    if (inUse.length === 0) await remove('the definitions', crds);
+    const customResources = deleteRoutes ? [] : await listCustomResources(client, crds);
+    if (customResources.length === 0) await remove('the definitions', crds);
     host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is already disabled.`);
-    if (inUse.length > 0)
+    if (customResources.length > 0)
       host.terminal.print(
-        `The Gateway API CRDs were kept for ${summaryOf(inUse)}. To delete these too, run: kubelab addons disable ${name} --delete-routes`,
+        `The Gateway API CRDs were kept for ${summaryOf(customResources)}. To delete these too, run: kubelab addons disable ${name} --delete-routes`,
       );
     else if (crds.length > 0) host.terminal.print('The Gateway API CRDs were deleted.');
   });

@@ -1,5 +1,5 @@
 import { volumeMethods } from '@kubelab/kubelet/backup';
-import { namesIn } from '@kubelab/supervisor/reconfigure';
+import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
@@ -15,7 +15,7 @@ import {
 } from '../../features/backup/sources.js';
 import { VolumeSaver } from '../../features/backup/volume-saver.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { interruptible } from '../../host/signals.adapter.js';
+import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { counted } from '../../host/words.js';
 
 export interface BackupOptions {
@@ -37,18 +37,18 @@ export async function backup(
   await withCommandLock(
     host,
     { target: await requireCluster(world, dataDirectory), command: 'backup' },
-    async ({ lost }) => {
+    async ({ lostSignal }) => {
       // Reads the cluster again, because the previous lock holder may have changed the topology.
       const knownCluster = await requireCluster(world, dataDirectory);
       await requireRunning(world, knownCluster);
       const caller = new ComponentCaller(host.wireContext('kubelab'), knownCluster);
-      const isComplete = await interruptible((interrupted) => {
+      const isComplete = await withInterruptSignal((interruptSignal) => {
         // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
         // unfinished file is removed.
-        for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void caller.close());
+        for (const signal of [interruptSignal, lostSignal]) signal?.addEventListener('abort', () => void caller.close());
         return save({ host, knownCluster, caller }, { path, file }, options).catch((error: unknown) => {
-          lost?.throwIfAborted();
-          throw interrupted.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
+          lostSignal?.throwIfAborted();
+          throw interruptSignal.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
         });
       }).finally(() => caller.close());
       if (!isComplete)
@@ -71,7 +71,7 @@ async function save(
   const allVolumes = await listVolumes(source, { member, revision });
   const volumesToSave = options.volumes ? allVolumes : [];
   const saver = new VolumeSaver({
-    nodes: namesIn(knownCluster.cluster, 'kubelet'),
+    nodes: instanceNames(knownCluster.cluster, 'kubelet'),
     respondingNodes: volumesToSave.length === 0 ? [] : await respondingNodes(source),
     isFolderShared: knownCluster.cluster.containers !== true,
     read: (node, head) => caller.download(node, volumeMethods.read, head),

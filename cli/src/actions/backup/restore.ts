@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
-import { selectCluster, isRunning } from '../../cluster/running-cluster.js';
+import { selectCluster, isSupervisorRunning } from '../../cluster/running-cluster.js';
 import { readChunks } from '../../features/backup/archive.js';
 import {
   hasTerminal,
@@ -19,7 +19,7 @@ import { runRestore } from '../../features/backup/steps.js';
 import { stoppedClusterDriver } from '../../features/backup/stopped-site.js';
 import { pendingBackupPaths } from '../../features/backup/waiting.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { interruptible } from '../../host/signals.adapter.js';
+import { withInterruptSignal } from '../../host/signals.adapter.js';
 
 export interface RestoreOptions {
   readonly yes: boolean;
@@ -46,8 +46,8 @@ export async function restore(
     if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
     else
-      await withCommandLock(host, { target: known, command: 'restore', waitMs: 0 }, ({ lost }) =>
-        restoreInto(host, { known, lost }, backup, options),
+      await withCommandLock(host, { target: known, command: 'restore', waitMs: 0 }, ({ lostSignal }) =>
+        restoreInto(host, { known, lost: lostSignal }, backup, options),
       );
   } finally {
     await file.close();
@@ -57,13 +57,13 @@ export async function restore(
 /** Restores into an existing cluster, running or stopped. `lost` aborts if the command lock is lost. */
 async function restoreInto(
   host: CommandHost,
-  { known, lost }: { readonly known: KnownCluster; readonly lost: AbortSignal | undefined },
+  { known, lost: lostSignal }: { readonly known: KnownCluster; readonly lost: AbortSignal | undefined },
   backup: Backup,
   options: RestoreOptions,
 ): Promise<void> {
   const { world, terminal } = host;
   const { cluster, tls } = known;
-  const isClusterRunning = await isRunning(world, known);
+  const isClusterRunning = await isSupervisorRunning(world, known);
   if (!isClusterRunning && (cluster.containers === true || cluster.byHand)) throw new NoSupervisor(cluster);
   const plan = planRestore(backup, { cluster, caPem: tls.caPem, withVolumes: options.volumes !== false });
   for (const note of plan.notes) terminal.progress(`note: ${note}`);
@@ -76,7 +76,7 @@ async function restoreInto(
   const lock = isClusterRunning ? undefined : await lockForRestore(host, cluster.dataDirectory);
   const backupInfo = {
     name: describeBackup(backup),
-    isOfThisVersion: backup.archive.manifest?.version === host.version,
+    isFromThisRelease: backup.archive.manifest?.version === host.version,
     minors: plan.minors,
   };
   const driver = isClusterRunning
@@ -88,8 +88,8 @@ async function restoreInto(
     if (!isClusterRunning)
       for (const path of Object.values(pendingBackupPaths(cluster.dataDirectory)))
         await world.disk.remove(path);
-    await interruptible((interrupted) =>
-      runRestore(world, driver, plan, { progress: terminal.progress, interrupted, lost }),
+    await withInterruptSignal((interruptSignal) =>
+      runRestore(world, driver, plan, { progress: terminal.progress, interruptSignal, lostSignal }),
     );
   } finally {
     await driver.close();

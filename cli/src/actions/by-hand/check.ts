@@ -1,7 +1,7 @@
 import { columns, styled } from '@kubelab/terminal';
 import type { ComponentFacts } from '../../features/by-hand/contract.js';
 import { requireByHand } from '../../features/by-hand/folder.js';
-import { observe } from '../../features/by-hand/observe.js';
+import { observeCluster } from '../../features/by-hand/observe.js';
 import { firstNode } from '../../features/by-hand/plan.js';
 import { problemsOf } from '../../features/by-hand/problems.js';
 import { progressOf } from '../../features/by-hand/steps.js';
@@ -15,9 +15,9 @@ import { printHint } from './hint.js';
 export async function check(host: CommandHost, directory: string): Promise<number> {
   const { terminal } = host;
   const cluster = await requireByHand(host, directory);
-  const facts = await observe(host, cluster);
+  const facts = await observeCluster(host, cluster);
   const rows = facts.components.filter(({ isAdded, pid }) => isAdded || pid !== undefined).map(rowOf);
-  if (rows.length > 0 && facts.operatorDefect === undefined)
+  if (rows.length > 0 && facts.adminCertDefect === undefined)
     for (const line of columns([['NAME', 'STATE', 'ROLE', 'PID', 'RESTARTED BY'], ...rows]))
       terminal.print(line);
   const problems = problemsOf(facts);

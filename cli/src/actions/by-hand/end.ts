@@ -18,10 +18,10 @@ export async function killOrStop(
   const cluster = await requireByHand(host, directory);
   for (const name of componentNames) requireInstance(cluster, name);
   const runningProcesses = (await findComponentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
-  const inPod = runningProcesses.find(({ isInPod }) => isInPod);
-  if (action === 'stop' && inPod !== undefined)
+  const staticPodProcess = runningProcesses.find(({ isInPod }) => isInPod);
+  if (action === 'stop' && staticPodProcess !== undefined)
     throw new UsageError(
-      `${inPod.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, inPod.name))}`,
+      `${staticPodProcess.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, staticPodProcess.name))}`,
     );
   await Promise.all(
     runningProcesses.map((target) => terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs)),

@@ -1,6 +1,6 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
-import { linesOf, logPaths, requireByHand } from '../../features/by-hand/folder.js';
+import { readLines, logPaths, requireByHand } from '../../features/by-hand/folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -8,7 +8,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * Implements `kubelab by-hand log`: prints the last `tail` lines of a component's log file followed by its
  * stdout and stderr.
  */
-export async function log(host: CommandHost, directory: string, name: string, tail: number): Promise<void> {
+export async function printLog(host: CommandHost, directory: string, name: string, tail: number): Promise<void> {
   const cluster = await requireByHand(host, directory);
   requireInstance(cluster, name);
   if (await host.world.disk.exists(manifestPath(cluster, name)))
@@ -16,7 +16,7 @@ export async function log(host: CommandHost, directory: string, name: string, ta
       `${name} is a static pod, so its kubelet has the log: 'kubelab kubectl logs -n kube-system ${name}-${firstNode}'. Without an API, read the files in ${shortPath(host.root, directory)}/${firstNode}/pods/*/containers/${name}_*/log`,
     );
   const paths = logPaths(cluster, name);
-  const lines = [...(await linesOf(host, paths.log)), ...(await linesOf(host, paths.errors))];
+  const lines = [...(await readLines(host, paths.log)), ...(await readLines(host, paths.errors))];
   if (lines.length === 0)
     throw new UsageError(`${name} has no log: it has not run yet, or it writes to your terminal`);
   for (const line of lines.slice(-tail))

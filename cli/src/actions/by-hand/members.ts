@@ -39,12 +39,12 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   const withJoiningMember = (cluster: ClusterOptions) =>
     withoutEtcdBootstrap(withPhase(withInstance(cluster, member), name, 'joining'));
   const newMemberSpecs = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
-  await changeMembers(host, originalCluster, async (members) => {
+  await changeMembers(host, originalCluster, async (membersApi) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.
-    const present = (await members.list()).map((listedMember) => listedMember.name);
+    const present = (await membersApi.list()).map((listedMember) => listedMember.name);
     for (const spec of newMemberSpecs)
       if (!present.includes(name) && !present.includes(`https://${addressText(spec.listen)}`))
-        await members.addLearner(spec);
+        await membersApi.addLearner(spec);
   });
   await changeCluster(host, directory, withJoiningMember);
   printHint(
@@ -62,12 +62,12 @@ export async function promote(host: CommandHost, directory: string, name: string
   if (!facts.isLearner) throw new UsageError(`${name} is already a voting member`);
   if (facts.pid === undefined)
     throw new UsageError(`${name} is not running, so it cannot catch up: '${startCommand(name)}'`);
-  const allMembers = await changeMembers(host, cluster, async (members) => {
-    for (const listedMember of await members.list())
-      if (listedMember.name === name && listedMember.isLearner) await members.promote(listedMember.id);
-    return members.list();
+  const allMembers = await changeMembers(host, cluster, async (membersApi) => {
+    for (const listedMember of await membersApi.list())
+      if (listedMember.name === name && listedMember.isLearner) await membersApi.promote(listedMember.id);
+    return membersApi.list();
   });
-  await changeCluster(host, directory, (latest) => withPhase(latest, name, undefined));
+  await changeCluster(host, directory, (latestCluster) => withPhase(latestCluster, name, undefined));
   const voters = allMembers.filter(({ isLearner }) => !isLearner).length;
   host.terminal.print(
     `${name} is a voting member. A write now needs ${Math.floor(voters / 2) + 1} of ${voters} members.`,
@@ -84,16 +84,16 @@ function requireMember(cluster: ClusterOptions, name: string): Instance {
 async function changeMembers<T>(
   host: CommandHost,
   cluster: ClusterOptions,
-  change: (members: StoreMembers) => Promise<T>,
+  change: (membersApi: StoreMembers) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
   const memberSpecs = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
   const deadlineAtMs = clock.monotonicMs() + retryTimeoutMs;
   for (; ; await timers.sleep(retryMs)) {
     // A new client for each attempt, because the leader may have changed.
-    const members = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
+    const membersApi = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
     try {
-      return await change(members);
+      return await change(membersApi);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       if (clock.monotonicMs() > deadlineAtMs)
@@ -101,7 +101,7 @@ async function changeMembers<T>(
           `etcd rejected the request: ${error.message}. Run 'kubelab by-hand check' to find the cause`,
         );
     } finally {
-      await members.close();
+      await membersApi.close();
     }
   }
 }

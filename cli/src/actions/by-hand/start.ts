@@ -3,7 +3,7 @@ import { environmentOf } from '@kubelab/supervisor/processes';
 import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programOf } from '@kubelab/topology';
 import type { ClusterFacts } from '../../features/by-hand/contract.js';
-import { changeCluster, linesOf, logPaths, requireByHand } from '../../features/by-hand/folder.js';
+import { changeCluster, readLines, logPaths, requireByHand } from '../../features/by-hand/folder.js';
 import { observeMachine, queryInstance } from '../../features/by-hand/observe.js';
 import {
   type Flag,
@@ -51,9 +51,9 @@ async function registerComponent(
   instance: Instance,
   facts: ClusterFacts,
 ) {
-  const obstacle = startProblem(facts, factsOf(facts, instance.name));
-  if (obstacle !== undefined) throw new UsageError(obstacle);
-  const cluster = await changeCluster(host, originalCluster.dataDirectory, (latest) => withInstance(latest, instance));
+  const problem = startProblem(facts, factsOf(facts, instance.name));
+  if (problem !== undefined) throw new UsageError(problem);
+  const cluster = await changeCluster(host, originalCluster.dataDirectory, (latestCluster) => withInstance(latestCluster, instance));
   const flags = buildComponentFlags(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
   return { cluster, flags };
 }
@@ -68,7 +68,7 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
       `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNode)}'`,
     );
   if (pid !== undefined) {
-    await changeCluster(host, originalCluster.dataDirectory, (latest) => withInstance(latest, instance));
+    await changeCluster(host, originalCluster.dataDirectory, (latestCluster) => withInstance(latestCluster, instance));
     return terminal.print(`${name} is already running (pid ${pid})`);
   }
   const { cluster, flags: baseFlags } = await registerComponent(host, originalCluster, instance, facts);
@@ -124,7 +124,7 @@ export async function untilReady(
     const response = await queryInstance(host, cluster, instance, requestTimeoutMs);
     if (response !== undefined && (response.ready || responseIsEnough)) return response.role;
     if (hasExited()) {
-      const [reason = 'it printed no error'] = await linesOf(host, logPaths(cluster, name).errors);
+      const [reason = 'it printed no error'] = await readLines(host, logPaths(cluster, name).errors);
       throw new UsageError(`${name} exited: ${reason}`);
     }
     await timers.sleep(pollMs);

@@ -31,7 +31,7 @@ const systemNodeCritical = 2_000_001_000;
 export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
   const { name, description } = instance;
   const layout = layoutOf(cluster);
-  const dataFolder = description.container.keepsData ? { data: layout.dataDirectory(instance) } : {};
+  const dataFolder = description.container.hasDataVolume ? { data: layout.dataDirectory(instance) } : {};
   const folders = Object.entries({ pki: layout.pki, ...dataFolder });
   // Escapes `$`, because the kubelet would expand `$(NAME)` in an argument.
   const args = flagsOf(layout, instance).map((flag) => formatFlag(flag).split('$').join('$$'));
@@ -61,7 +61,7 @@ export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
  * Turns manually started components into static pods: stops their processes and writes pod manifests into the
  * kubelet's manifest directory.
  */
-export async function makeStatic(
+export async function convertToStaticPods(
   host: CommandHost,
   directory: string,
   componentNames: readonly string[] | 'all',
@@ -73,11 +73,11 @@ export async function makeStatic(
       ? addedInstances(cluster).filter(({ description }) => controlPlaneKinds.includes(description.kind))
       : componentNames.map((name) => requireInstance(cluster, name));
   const facts = await observeMachine(host, cluster);
-  const obstacle = staticPodProblem(
+  const problem = staticPodProblem(
     facts,
     instances.map(({ name }) => factsOf(facts, name)),
   );
-  if (obstacle !== undefined) throw new UsageError(obstacle);
+  if (problem !== undefined) throw new UsageError(problem);
   // Stops the processes first. A pod that found its ports in use would go into restart backoff.
   await stopComponents(world, directory, (name) => instances.some((instance) => instance.name === name));
   await world.disk.makeDirectory(manifestFolder(cluster));

@@ -28,17 +28,17 @@ const reportedMax = 2_000;
 export class IncidentUpdates {
   readonly #reported = new Set<string>();
 
-  linesOf({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
+  takeNewLines({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
     // The impact text keeps changing, so it is printed only when the state or the number of outages changes.
     const phase = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
     const isNewPhase = !this.#reported.has(phase);
     this.#reported.add(phase);
-    const outcome =
+    const impactLines =
       state === 'ongoing' || !isNewPhase
         ? []
         : [effect === undefined ? 'The cluster has recovered.' : effect.noticed];
     const resolutionLines = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
-    const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...resolutionLines]
+    const lines = [effect?.failure ?? title, ...impactLines, ...remedies, ...resolutionLines]
       .map((text) => `Incident ${id}: ${printable(text)}`)
       .filter((line) => !this.#reported.has(deduplicationKey(line)));
     for (const line of lines) this.#reported.add(deduplicationKey(line));
@@ -67,7 +67,7 @@ export async function printIncidentUpdates(
           const settled = incidents.filter(
             ({ state, lastMs }) => state !== 'resolved' || clock.nowMs() - lastMs > settleMs,
           );
-          for (const line of settled.flatMap((incident) => updates.linesOf(incident)))
+          for (const line of settled.flatMap((incident) => updates.takeNewLines(incident)))
             host.terminal.print(line);
           fromMs = Math.max(sinceMs, clock.nowMs() - overlapMs);
           await timers.sleep(pollMs);

@@ -57,10 +57,10 @@ export async function setUpContainers(
   });
   const address = options.address === wildcardAddress ? '127.0.0.1' : options.address;
   const published = { prefix: options.portPrefix, ports: options.published, address, folder: options.folder };
-  const isNew = !(await host.world.disk.exists(clusterPaths(dataDirectory).clusterFile));
+  const isNewCluster = !(await host.world.disk.exists(clusterPaths(dataDirectory).clusterFile));
   // A new cluster deletes any marker file of an unfinished topology change, which can outlive `down
   // --volumes`.
-  if (isNew)
+  if (isNewCluster)
     await host.world.disk.remove(pendingWorkPath(clusterPaths(dirname(options.kubeconfigPath)).compose));
   const cluster: ClusterOptions = {
     port: options.port,
@@ -105,7 +105,7 @@ export async function setUpContainers(
     await copyOwnership(options.ownerOf, [registryConfig, ...written]);
   }
   // Prints nothing for an existing cluster, because Compose reruns set-up on every `docker compose start`.
-  if (!isNew && options.folder !== undefined) return;
+  if (!isNewCluster && options.folder !== undefined) return;
   host.terminal.print(
     `certificates in ${dataDirectory}/pki, kubeconfig in ${written.at(-1)} (server ${server})`,
   );

@@ -1,4 +1,4 @@
-import { keepHealthFiles } from '@kubelab/component';
+import { maintainHealthFiles } from '@kubelab/component';
 import {
   apiUrl,
   clusterPaths,
@@ -58,7 +58,7 @@ export async function superviseContainers(
   const knownCluster = await requireCluster(world, dataDirectory);
   const { cluster, tls } = knownCluster;
   const context = host.wireContext('supervisor');
-  const mounted = await world.disk.list(identities);
+  const mountedIdentities = await world.disk.list(identities);
   let reconfigurer: Reconfigurer | undefined;
   const currentCluster = () => reconfigurer?.cluster ?? cluster;
   const reissue = async (name: string) => {
@@ -67,7 +67,7 @@ export async function superviseContainers(
     await copyKeys(world, [`${name}.crt`, `${name}.key`], folders);
   };
   const lacksContainer = (name: string) =>
-    !mounted.includes(name) || joiningServices(currentCluster()).includes(name);
+    !mountedIdentities.includes(name) || joiningServices(currentCluster()).includes(name);
   const supervisor = await startContainerSupervisor({
     context,
     tls,
@@ -82,16 +82,16 @@ export async function superviseContainers(
     },
     startReconfigurer: async (containers) => {
       if (!reshapes) return undefined;
-      const machinery = createContainerDriver({ context, tls, reissue, containers, net, identities });
+      const driver = createContainerDriver({ context, tls, reissue, containers, net, identities });
       // Distributes the keys again: the previous supervisor container may have lacked a new instance's
       // volume.
-      if (await isReconfigured(world, dataDirectory)) await machinery.apply(cluster);
-      reconfigurer = startReconfigurer({ context, tls, cluster, machinery });
+      if (await isReconfigured(world, dataDirectory)) await driver.apply(cluster);
+      reconfigurer = startReconfigurer({ context, tls, cluster, driver });
       return reconfigurer;
     },
   });
-  if (components(cluster).some(({ name }) => !mounted.includes(name))) terminal.print(unknownToCompose);
-  const interrupted = new Promise<'interrupted'>((resolve) =>
+  if (components(cluster).some(({ name }) => !mountedIdentities.includes(name))) terminal.print(unknownToCompose);
+  const interruption = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
   const describeSlowStart = createSlowStartReporter();
@@ -99,16 +99,16 @@ export async function superviseContainers(
     for (const line of describeSlowStart(await supervisor.status(), await describeOverload(world))) terminal.print(line);
   }, reportIntervalMs);
   terminal.print('kubelab is starting; a dashboard link will follow');
-  if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
+  if ((await Promise.race([interruption, supervisor.untilReady()])) !== 'interrupted') {
     slowStartTimer.cancel();
     await printComposeWelcome(host, knownCluster, world.clock.nowMs() - (await startTimeMs(host, knownCluster, sinceMs)));
     const healthDirectory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (healthDirectory !== undefined)
-      keepHealthFiles({ directory: healthDirectory, name: supervisorContainer.host, running: { ready: () => true }, log });
+      maintainHealthFiles({ directory: healthDirectory, name: supervisorContainer.host, running: { ready: () => true }, log });
     const stop = new AbortController();
     await Promise.race([
-      interrupted,
+      interruption,
       printIncidentUpdates(host, dataDirectory, { sinceMs, signal: stop.signal }),
     ]);
     stop.abort();

@@ -14,8 +14,8 @@ export function wrapParagraphs(terminal: Terminal, text: string): string[] {
 
 export function formatExerciseTable({ exercises, solved, open }: ExerciseList): string[] {
   // An exercise that was started from a file may be missing from the list, and then gets an extra row.
-  const isListed = open === undefined || exercises.some(({ name }) => name === open.name);
-  const rows = (isListed ? exercises : [...exercises, open]).map(
+  const isListComplete = open === undefined || exercises.some(({ name }) => name === open.name);
+  const rows = (isListComplete ? exercises : [...exercises, open]).map(
     ({ name, level, topic, title, runsInTab }) => {
       const states = [...(name === open?.name ? ['open'] : []), ...(solved.includes(name) ? ['solved'] : [])];
       return [
@@ -31,12 +31,12 @@ export function formatExerciseTable({ exercises, solved, open }: ExerciseList): 
 }
 
 export function formatGoalResults(terminal: Terminal, goals: ExerciseCheck['goals']): string[] {
-  return goals.flatMap(({ text, met, saw: observed }) =>
+  return goals.flatMap(({ text, met, saw: observation }) =>
     met
       ? [`${styled(terminal, 'green', 'ok')}       ${text}`]
       : [
           `${styled(terminal, 'red', 'not yet')}  ${text}`,
-          `         ${styled(terminal, 'dim', observed === undefined ? '' : `Found: ${observed}`)}`,
+          `         ${styled(terminal, 'dim', observation === undefined ? '' : `Found: ${observation}`)}`,
         ],
   );
 }

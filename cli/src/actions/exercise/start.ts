@@ -31,23 +31,23 @@ export async function openExercise(
   const source = await readSource(host, nameOrPath);
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const api = connectApi(host.wireContext('kubelab'), { cluster, tls });
-  const live = new LiveLine(terminal);
+  const progressLine = new LiveLine(terminal);
   const createCaller = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => callChaos(engine, method, head),
     stream: (method, head) => streamSetUpEvents(engine, method, head),
     patch: createPatcher(api),
-    onStep: (step, stepCount) => live.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${stepCount}`),
+    onStep: (step, stepCount) => progressLine.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${stepCount}`),
     backup:
       backup &&
       ((file) => {
-        live.clear();
+        progressLine.clear();
         return backup(file);
       }),
   });
   const { title, symptom } = await withEngine(host, dataDirectory, {}, (engine) =>
     startExercise(createCaller(engine), source),
   ).finally(() => {
-    live.clear();
+    progressLine.clear();
     return api.close();
   });
   for (const line of [styled(terminal, 'bold', title), ...wrapParagraphs(terminal, symptom), ''])
@@ -78,11 +78,11 @@ async function readSource(host: CommandHost, nameOrPath: string): Promise<Exerci
 async function* streamSetUpEvents(engine: WireClient, method: string, head: object): AsyncGenerator<SetUpEvent> {
   const options = { deadlineMs: Number.POSITIVE_INFINITY };
   for await (const message of engine.openStream(method, { head, payload: noBytes }, options)) {
-    if (!isEvent(message.head)) throw new Error('chaos-0 sent a malformed set-up step');
+    if (!isSetUpEvent(message.head)) throw new Error('chaos-0 sent a malformed set-up step');
     yield message.head;
   }
 }
 
-function isEvent(head: unknown): head is SetUpEvent {
+function isSetUpEvent(head: unknown): head is SetUpEvent {
   return isObject(head) && typeof head.is === 'string';
 }

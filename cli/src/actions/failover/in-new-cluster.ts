@@ -9,7 +9,7 @@ import { TemporaryCluster } from '../../features/failover/run/temporary-cluster.
 import { TestRun } from '../../features/failover/run/test-run.js';
 import { cacheSettings } from '../../features/images/image-cache.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { interruptible } from '../../host/signals.adapter.js';
+import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { appArguments, sourcePath, writePlan } from './app.js';
 import {
   applyFlags,
@@ -59,7 +59,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
   const cache = cacheSettings(host);
   const progress = createProgressPrinter(host);
-  return interruptible(async (signal) => {
+  return withInterruptSignal(async (signal) => {
     const cluster = new TemporaryCluster(host);
     const testRun = new TestRun({
       host,

@@ -5,7 +5,7 @@ import { isFailoverTest, readFailoverTest } from '../../features/failover/file/r
 import { createRenderer } from '../../features/failover/install/renderer.js';
 import { TestRun } from '../../features/failover/run/test-run.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { interruptible } from '../../host/signals.adapter.js';
+import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario.js';
 import { appArguments, writePlan } from './app.js';
 import {
@@ -57,7 +57,7 @@ export async function runScenarioOrTest(
     ...(scenario === undefined ? appArguments(flags) : [scenario]),
     ...(flags.strict ? ['--strict'] : []),
   );
-  return interruptible(async (signal) => {
+  return withInterruptSignal(async (signal) => {
     const testRun = new TestRun({
       host,
       test,

@@ -31,12 +31,12 @@ export async function chaosReport(
   await withEngine(host, dataDirectory, options, async (client) => {
     const { head } = await client.request(chaosMethods.list, { head: {}, payload: noBytes });
     const { faults } = head as { readonly faults: readonly FaultRecord[] };
-    const latest = faults.findLast(({ state }) => state !== 'failed');
+    const latestFault = faults.findLast(({ state }) => state !== 'failed');
     if (options.id === undefined && options.engine === undefined) {
-      const kill = await findKillReportAfter(host, dataDirectory, latest?.injectedAtMs ?? 0);
-      if (kill !== undefined) return print(kill, kill.text);
+      const killReport = await findKillReportAfter(host, dataDirectory, latestFault?.injectedAtMs ?? 0);
+      if (killReport !== undefined) return print(killReport, killReport.text);
     }
-    const id = options.id ?? latest?.id;
+    const id = options.id ?? latestFault?.id;
     if (id === undefined)
       throw new UsageError("no fault has been injected yet; see 'kubelab chaos inject --help'");
     if (!faults.some((fault) => fault.id === id))

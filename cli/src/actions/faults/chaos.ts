@@ -68,8 +68,8 @@ export async function chaosList(
       return;
     }
     const nowMs = host.world.clock.nowMs();
-    const formatAge = (ms: number | undefined) =>
-      ms === undefined ? '-' : `${formatDuration(Math.max(0, Math.round((nowMs - ms) / 1_000)) * 1_000)} ago`;
+    const formatAge = (atMs: number | undefined) =>
+      atMs === undefined ? '-' : `${formatDuration(Math.max(0, Math.round((nowMs - atMs) / 1_000)) * 1_000)} ago`;
     const rows = faults.map((record) => [
       record.id,
       record.state,
@@ -127,8 +127,8 @@ function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): stri
     const isRole = otherMembers.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';
   }
-  const notInText = (nodes !== undefined && isStrict(fault) ? nodes : targets).filter(
+  const unnamedTargets = (nodes !== undefined && isStrict(fault) ? nodes : targets).filter(
     (target) => !text.includes(target),
   );
-  return notInText.length === 0 ? '' : ` [${notInText.join(', ')}]`;
+  return unnamedTargets.length === 0 ? '' : ` [${unnamedTargets.join(', ')}]`;
 }

@@ -181,7 +181,7 @@ async function listComponentsAfterElection(
   const deadlineAtMs = world.clock.monotonicMs() + roleWaitMs;
   for (; ; await world.timers.sleep(pollMs)) {
     const { components } = await client.status();
-    const isVacant = roleOf(target) !== undefined && resolveTargets(target, components).length === 0;
-    if (!isVacant || world.clock.monotonicMs() > deadlineAtMs) return components;
+    const isRoleVacant = roleOf(target) !== undefined && resolveTargets(target, components).length === 0;
+    if (!isRoleVacant || world.clock.monotonicMs() > deadlineAtMs) return components;
   }
 }

@@ -49,7 +49,7 @@ export async function runScenario(
     const isLab = options.output === 'text' && input.intro === undefined;
     const lab = isLab ? (await fetchLabs(client)).find(({ name }) => name === options.scenario) : undefined;
     if (options.output === 'text') {
-      for (const line of introduction(host, input.intro ?? lab)) host.terminal.print(line);
+      for (const line of formatIntroduction(host, input.intro ?? lab)) host.terminal.print(line);
     }
     const stream = client.openStream(
       liveMethods.run,
@@ -57,23 +57,23 @@ export async function runScenario(
       { deadlineMs: Number.POSITIVE_INFINITY },
     );
     // After Ctrl-C, chaos-0 notices the closed stream, heals the faults and removes the applied objects.
-    let interrupted = false;
+    let isInterrupted = false;
     const interruption = new Promise<undefined>((resolve) => {
       host.onInterrupt(async () => {
-        interrupted = true;
+        isInterrupted = true;
         resolve(undefined);
         await client.close();
       });
     });
-    const lessons = new LessonPresenter(host, () => Promise.race([host.readLine(), interruption]));
-    const live = new LiveLine(host.terminal);
+    const presenter = new LessonPresenter(host, () => Promise.race([host.readLine(), interruption]));
+    const progressLine = new LiveLine(host.terminal);
     try {
       for await (const message of stream) {
         const event = parseScenarioEvent(message.head);
         if ('state' in event && event.state === 'waiting') {
-          live.clear();
-          await lessons.present(event);
-          if (!interrupted) await client.request(liveMethods.proceed, { head: {}, payload: noBytes });
+          progressLine.clear();
+          await presenter.present(event);
+          if (!isInterrupted) await client.request(liveMethods.proceed, { head: {}, payload: noBytes });
           continue;
         }
         // A `loan` event asks this command to grant chaos-0 temporary permissions, using the user's
@@ -88,25 +88,25 @@ export async function runScenario(
           );
           continue;
         }
-        if ('done' in event) lessons.revealAnswer();
+        if ('done' in event) presenter.revealAnswer();
         if (options.output === 'json') host.terminal.print(JSON.stringify(event));
-        else showEvent(host.terminal, live, step ? withPlainStepText(event, lab) : event);
+        else showEvent(host.terminal, progressLine, step ? withPlainStepText(event, lab) : event);
         if ('done' in event) return event.failed === 0 ? 0 : 1;
       }
     } catch (error) {
-      if (!interrupted || !(error instanceof WireError)) throw error;
+      if (!isInterrupted || !(error instanceof WireError)) throw error;
     }
-    if (!interrupted) throw new UsageError('chaos-0 went down before the scenario finished');
-    live.clear();
+    if (!isInterrupted) throw new UsageError('chaos-0 went down before the scenario finished');
+    progressLine.clear();
     host.terminal.progress(interruptedNotice);
-    return interruptedCode;
+    return interruptedExitCode;
   });
 }
 
 const interruptedNotice =
   'interrupted; chaos-0 is healing the faults and deleting the objects of the scenario in the background';
 /** The exit code that shells use for a command that SIGINT terminated. */
-const interruptedCode = 130;
+const interruptedExitCode = 130;
 
 /** Replaces the scenario syntax of a lab's step with a sentence. A failed step keeps its details. */
 function withPlainStepText(event: ScenarioEvent, lab: Partial<LabSummary> | undefined): ScenarioEvent {
@@ -115,12 +115,12 @@ function withPlainStepText(event: ScenarioEvent, lab: Partial<LabSummary> | unde
   return { ...event, text: lab?.outline?.[event.step - 1]?.sentence ?? event.text };
 }
 
-function showEvent(terminal: Terminal, live: LiveLine, event: ScenarioEvent): void {
+function showEvent(terminal: Terminal, progressLine: LiveLine, event: ScenarioEvent): void {
   if ('state' in event && event.state === 'running') {
-    live.show(`${humanDuration(event.atMs).padStart(7)}  ...     ${event.text}`);
+    progressLine.show(`${humanDuration(event.atMs).padStart(7)}  ...     ${event.text}`);
     return;
   }
-  live.clear();
+  progressLine.clear();
   for (const line of formatEvent(terminal, event)) terminal.print(line);
 }
 
@@ -143,7 +143,7 @@ export async function listLabs(
 type ScenarioIntro = Pick<LabSummary, 'title' | 'goal' | 'look'>;
 
 /** Returns the purpose of the scenario and the commands to try in another terminal. */
-function introduction({ terminal, env }: CommandHost, intro: ScenarioIntro | undefined): string[] {
+function formatIntroduction({ terminal, env }: CommandHost, intro: ScenarioIntro | undefined): string[] {
   if (intro === undefined) return [];
   const { title, goal, look } = intro;
   return [
@@ -213,10 +213,10 @@ function formatEvent(terminal: Terminal, event: ScenarioEvent): string[] {
 
 async function fetchLabs(client: WireClient): Promise<readonly LabSummary[]> {
   const { head } = await client.request(liveMethods.labs, { head: {}, payload: noBytes });
-  if (isLabs(head)) return head.labs;
+  if (isLabList(head)) return head.labs;
   throw new Error('chaos-0 sent a malformed list of labs');
 }
 
-function isLabs(head: unknown): head is { labs: LabSummary[] } {
+function isLabList(head: unknown): head is { labs: LabSummary[] } {
   return typeof head === 'object' && head !== null && 'labs' in head && Array.isArray(head.labs);
 }

@@ -1,4 +1,4 @@
-import { liveMethods, outageOf, type VerdictReport } from '@kubelab/chaos';
+import { liveMethods, describeOutage, type VerdictReport } from '@kubelab/chaos';
 import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type EngineOptions, withEngine } from '../../features/faults/engine.js';
@@ -51,20 +51,20 @@ async function followVerdict(
     { deadlineMs: Number.POSITIVE_INFINITY },
   );
   let latestReport = initialReport;
-  let interrupted = false;
+  let isInterrupted = false;
   host.onInterrupt(async () => {
-    interrupted = true;
+    isInterrupted = true;
     stream.end();
     await client.close();
   });
   const { terminal } = host;
-  const live = new LiveLine(terminal);
+  const liveLine = new LiveLine(terminal);
   let shownState = '';
   const show = (report: VerdictReport) => {
     if (options.output === 'json') terminal.print(JSON.stringify(report));
-    else if (terminal.colour && report.state === shownState) live.show(statusLine(host, report));
+    else if (terminal.colour && report.state === shownState) liveLine.show(statusLine(host, report));
     else {
-      live.clear();
+      liveLine.clear();
       terminal.print(
         statusLine(host, report).replace(report.state, styled(terminal, stateColours[report.state], report.state)),
       );
@@ -79,11 +79,11 @@ async function followVerdict(
     }
   } catch (error) {
     // Ctrl-C closes the stream, which is not an error.
-    if (!interrupted || !(error instanceof WireError)) throw error;
+    if (!isInterrupted || !(error instanceof WireError)) throw error;
   }
-  live.clear();
+  liveLine.clear();
   if (options.output === 'text') print(host.terminal, latestReport, 'text');
-  if (interrupted && latestReport.state !== 'off') terminal.progress(stillRunningNotice);
+  if (isInterrupted && latestReport.state !== 'off') terminal.progress(stillRunningNotice);
   return latestReport;
 }
 
@@ -150,7 +150,7 @@ export function formatVerdict(terminal: Terminal, report: VerdictReport): string
     `  requests     ${requestsText(services)}`,
   ];
   if (state === 'off' && sinceMs === 0) return [lines[0] ?? ''];
-  const outage = outageOf(services);
+  const outage = describeOutage(services);
   if (outage !== undefined) lines.push(styled(terminal, 'red', `  ${outage}`));
   if (watch.example !== undefined) lines.push(styled(terminal, 'red', `  ${watch.example}`));
   const { counterexample } = store;
@@ -169,11 +169,11 @@ export function formatFaultReport(text: readonly string[]): string[] {
 }
 
 export function reportOf(head: unknown): VerdictReport {
-  if (isReport(head)) return head;
+  if (isVerdictReport(head)) return head;
   throw new Error('chaos-0 sent a malformed verdict');
 }
 
-function isReport(head: unknown): head is VerdictReport {
+function isVerdictReport(head: unknown): head is VerdictReport {
   return (
     typeof head === 'object' && head !== null && 'state' in head && 'store' in head && 'services' in head
   );

@@ -7,7 +7,7 @@ import { codeOf, messageOf } from '@kubelab/world/helpers';
 import { cacheSettings, openImageCache } from '../../features/images/image-cache.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
+const formatMiB = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
 
 export async function showImageCache(host: CommandHost, output: 'table' | 'json'): Promise<void> {
   const { directory, bytesMax } = requireCache(host);
@@ -15,7 +15,7 @@ export async function showImageCache(host: CommandHost, output: 'table' | 'json'
   const sizeBytes = usage.downloadedBytes + usage.unpackedBytes;
   if (output === 'json')
     return host.terminal.print(JSON.stringify({ directory, sizeBytes, bytesMax, ...usage }, null, 2));
-  const sizes = [usage.downloadedBytes, usage.unpackedBytes, sizeBytes, bytesMax].map(mebibytes);
+  const sizes = [usage.downloadedBytes, usage.unpackedBytes, sizeBytes, bytesMax].map(formatMiB);
   const header = ['DIRECTORY', 'DOWNLOADED', 'UNPACKED', 'TOTAL', 'LIMIT'];
   for (const line of columns([header, [directory, ...sizes]])) host.terminal.print(line);
 }

@@ -14,9 +14,9 @@ import { commandName } from '../../host/invoked-command.js';
 
 const progressMs = 1_000;
 
-const megabytes = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;
+const formatMB = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;
 const progressOf = ({ doneBytes, totalBytes }: PullProgress): string =>
-  totalBytes === 0 ? 'contacting the registry' : `${megabytes(doneBytes)} of ${megabytes(totalBytes)}`;
+  totalBytes === 0 ? 'contacting the registry' : `${formatMB(doneBytes)} of ${formatMB(totalBytes)}`;
 
 /** Lists the images that were loaded or pulled into the cluster's image store, and the pulls in progress. */
 export async function listImages(
@@ -35,7 +35,7 @@ export async function listImages(
     const repository = familiarName(name)
       .replace(/@.*$/, '')
       .replace(/:[^:/]*$/, '');
-    return [repository, tag, manifest.digest.slice(7, 19), megabytes(sizeBytes), source];
+    return [repository, tag, manifest.digest.slice(7, 19), formatMB(sizeBytes), source];
   });
   const pullRows = pulls.map((pull) => [familiarName(pull.name), '', '', progressOf(pull), 'in progress']);
   const [headerLine = '', ...lines] = columns([
@@ -61,7 +61,7 @@ export async function loadImageFile(
       );
     return images.load(await openImageFile(path), name);
   });
-  for (const loaded of imageNames) host.terminal.print(`Loaded image: ${familiarName(loaded)}`);
+  for (const imageName of imageNames) host.terminal.print(`Loaded image: ${familiarName(imageName)}`);
 }
 
 /** Fetches an image before pods need it. Uses the credentials of `docker login`, if there are any. */

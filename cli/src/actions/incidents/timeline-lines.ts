@@ -167,13 +167,13 @@ function furtherCommands(incident: Incident): string[] {
   const { sinceMs, untilMs } = paddedPeriod(incident);
   const timestamp = (ms: number) => new Date(ms).toISOString().replace('.000', '');
   const period = `--since ${timestamp(sinceMs)}${state === 'ongoing' ? '' : ` --until ${timestamp(untilMs)}`}`;
-  const main = steps.filter(({ isMain }) => isMain);
-  const [pod] = [...subjects, ...[...main, ...steps].map(({ subject }) => subject)].flatMap(
+  const mainSteps = steps.filter(({ isMain }) => isMain);
+  const [pod] = [...subjects, ...[...mainSteps, ...steps].map(({ subject }) => subject)].flatMap(
     (subject) => podOf(subject) ?? [],
   );
-  const namespace =
+  const namespaceFlag =
     pod === undefined || pod.namespace === 'default' ? '' : ` -n ${shellQuote(pod.namespace)}`;
-  const podArgs = pod && `${shellQuote(`pod/${pod.pod}`)}${namespace}`;
+  const podArgs = pod && `${shellQuote(`pod/${pod.pod}`)}${namespaceFlag}`;
   return [
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),

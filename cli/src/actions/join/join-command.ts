@@ -7,7 +7,7 @@ import { type BootstrapToken, tokenSecret } from '../../features/join/objects.js
 import {
   clientFor,
   discoverComposeJoinNetwork,
-  joinNetworkOfProcesses,
+  requireProcessJoinNetwork,
   newToken,
   prepare,
   waitForSignature,
@@ -32,7 +32,7 @@ export interface JoinSteps {
  * Prepares the cluster for `kubeadm join`, creates a bootstrap token, and prints the commands for the new
  * node.
  */
-export async function joinCommand(
+export async function printJoinCommand(
   host: CommandHost,
   dataDirectory: string,
   options: JoinOptions,
@@ -40,7 +40,7 @@ export async function joinCommand(
   const { world, terminal } = host;
   const knownCluster = await requireCluster(world, dataDirectory);
   const { cluster, tls } = knownCluster;
-  const processNetwork = cluster.containers === true ? undefined : joinNetworkOfProcesses(host, cluster);
+  const processNetwork = cluster.containers === true ? undefined : requireProcessJoinNetwork(host, cluster);
   await requireRunning(world, knownCluster);
   return withApiClient(host.wireContext('kubelab'), knownCluster, async (client) => {
     const joinNetwork = processNetwork ?? (await discoverComposeJoinNetwork(client, cluster));
@@ -53,10 +53,10 @@ export async function joinCommand(
       );
     if (cluster.containers !== true && cluster.runtime !== 'namespace')
       terminal.progress(
-        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${joinNetwork.joinedRange}`,
+        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${joinNetwork.joinedPodRange}`,
       );
     const { items: nodes } = await client.for<Node>(nodeKind).list();
-    const steps = joinSteps(joinNetwork, { token, caPem: tls.caPem, nodes });
+    const steps = buildJoinSteps(joinNetwork, { token, caPem: tls.caPem, nodes });
     if (options.output === 'json') terminal.print(JSON.stringify(steps, undefined, 2));
     else printSteps(terminal, steps);
   }).catch((error: unknown) => {
@@ -65,7 +65,7 @@ export async function joinCommand(
   });
 }
 
-function joinSteps(
+function buildJoinSteps(
   joinNetwork: JoinNetwork,
   {
     token,

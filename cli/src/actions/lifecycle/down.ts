@@ -37,8 +37,8 @@ export async function down(
 ): Promise<void> {
   const { world, terminal } = host;
   /** The error that tells the user to stop the cluster with Docker Compose. */
-  const onlyDocker = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
-  if (dataDirectory === stateDirectory) throw onlyDocker;
+  const useComposeError = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
+  if (dataDirectory === stateDirectory) throw useComposeError;
   const isComposeRunning = (await runningInCompose(world, dataDirectory)) !== undefined;
   const cluster = await readCluster(world, dataDirectory).catch((error: unknown) => {
     if (!options.wipe || !(error instanceof DamagedClusterFile)) throw error;
@@ -46,12 +46,12 @@ export async function down(
   });
   if (cluster === undefined) {
     const hasComposeFolder = await world.disk.exists(clusterPaths(dataDirectory).compose);
-    if (isComposeRunning || (hasComposeFolder && options.wipe)) throw onlyDocker;
+    if (isComposeRunning || (hasComposeFolder && options.wipe)) throw useComposeError;
     terminal.print(hasComposeFolder ? stopWithDockerAdvice : `there is no cluster in ${dataDirectory}`);
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
-  const shutdown = { dataDirectory, cluster, isComposeRunning, onlyDocker };
+  const shutdown = { dataDirectory, cluster, isComposeRunning, useComposeError };
   await withCommandLock(host, { target: dataDirectory, command: 'down' }, () =>
     uninterrupted(() => stopCluster(host, shutdown, options)),
   );
@@ -61,7 +61,7 @@ interface ShutdownContext {
   readonly dataDirectory: string;
   readonly cluster: ClusterOptions | 'damaged';
   readonly isComposeRunning: boolean;
-  readonly onlyDocker: UsageError;
+  readonly useComposeError: UsageError;
 }
 
 async function stopCluster(
@@ -70,14 +70,14 @@ async function stopCluster(
   options: { wipe: boolean },
 ): Promise<void> {
   const { world, terminal } = host;
-  const { dataDirectory, cluster, isComposeRunning, onlyDocker } = shutdown;
+  const { dataDirectory, cluster, isComposeRunning, useComposeError } = shutdown;
   const wasStopped =
     cluster !== 'damaged' &&
     (await withOverloadNotice(
       host,
       cluster.byHand ? stopByHandCluster(host, dataDirectory) : stopSupervisor(host, cluster),
     ));
-  if (isComposeRunning && !wasStopped) throw onlyDocker;
+  if (isComposeRunning && !wasStopped) throw useComposeError;
   // An unresponsive supervisor may still be running. It then holds this lock, which prevents the removal of
   // its pods and data.
   const lock = await lockCluster(host, dataDirectory, {

@@ -17,7 +17,7 @@ const exitsMax = 3;
 const stragglerMs = 20_000;
 
 const isFullyReady = ({ ready, change }: ComponentStatus) => ready && change?.phase !== 'joining';
-const isBroken = ({ ready, restarts }: ComponentStatus) => !ready && restarts >= exitsMax;
+const isCrashLooping = ({ ready, restarts }: ComponentStatus) => !ready && restarts >= exitsMax;
 
 /**
  * Returns whether `kubelab up` may succeed although this component is not ready. The user needs a running
@@ -27,7 +27,7 @@ function isOptional(component: ComponentStatus, components: readonly ComponentSt
   if (component.change !== undefined || component.program !== undefined) return true;
   if (component.kind !== 'etcd-raft') return false;
   const members = components.filter(({ kind }) => kind === 'etcd-raft');
-  return members.filter(isBroken).length < members.length / 2;
+  return members.filter(isCrashLooping).length < members.length / 2;
 }
 
 /**
@@ -65,11 +65,11 @@ async function watchStartup(
     }
     if (status?.ready === true) return;
     const unreadyComponents = components.filter((component) => !isFullyReady(component));
-    const needed = unreadyComponents.filter((component) => !isOptional(component, components));
-    const crashingComponent = needed.find(isBroken);
+    const blockingComponents = unreadyComponents.filter((component) => !isOptional(component, components));
+    const crashingComponent = blockingComponents.find(isCrashLooping);
     if (crashingComponent !== undefined) throw new UsageError(`${crashingComponent.name} cannot start: ${lastErrorOf(crashingComponent)}`);
-    if (needed.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = readElapsedMs();
-    else if (unreadyComponents.every(isBroken) || readElapsedMs() - lastBlockedAtMs > stragglerMs) {
+    if (blockingComponents.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = readElapsedMs();
+    else if (unreadyComponents.every(isCrashLooping) || readElapsedMs() - lastBlockedAtMs > stragglerMs) {
       for (const component of unreadyComponents) terminal.progress(warningAbout(component));
       return;
     }
@@ -93,7 +93,7 @@ function warningAbout(component: ComponentStatus): string {
     kind === 'etcd-raft'
       ? `Run 'kubelab replace ${name}' to wipe its data and rejoin it`
       : `Run 'kubelab remove ${name}' to remove it`;
-  const reason = isBroken(component) ? ` (${lastErrorOf(component)})` : '';
+  const reason = isCrashLooping(component) ? ` (${lastErrorOf(component)})` : '';
   return `warning: the cluster is running without ${name}, which is not ready${reason}. ${remedy}`;
 }
 

@@ -56,18 +56,18 @@ const unavailablePrefix = 'unavailable: ';
 export async function up(
   host: CommandHost,
   cluster: ClusterOptions,
-  lifetime: UpOptions,
+  options: UpOptions,
 ): Promise<RunningCluster> {
   const { world, terminal } = host;
-  const { startedMs } = lifetime;
-  const { tls, release } = await prepare(host, cluster, lifetime);
+  const { startedMs } = options;
+  const { tls, release } = await prepare(host, cluster, options);
   const started = { ...cluster, startedAtMs: world.clock.nowMs() };
   await writeCluster(world, started);
   const paths = clusterPaths(cluster.dataDirectory);
   await world.disk.writeFileAtomic(paths.supervisorPid, `${host.pid}\n`);
-  const unavailable = [...lifetime.unavailable];
+  const unavailable = [...options.unavailable];
   const onUnavailable = (feature: string) => {
-    if (lifetime.prepared) terminal.progress(`${unavailablePrefix}${feature}`);
+    if (options.prepared) terminal.progress(`${unavailablePrefix}${feature}`);
     else unavailable.push(feature);
   };
   const runningCluster =
@@ -83,7 +83,7 @@ export async function up(
     await world.disk.remove(paths.supervisorPid);
     await release();
   });
-  stopOnProcessExit(world, lifetime, runningCluster);
+  stopOnProcessExit(world, options, runningCluster);
   try {
     const earlyExit = done.then(() => {
       throw new UsageError('the cluster was stopped during startup');
@@ -98,7 +98,7 @@ export async function up(
     throw error;
   }
   const tookMs = world.clock.monotonicMs() - startedMs;
-  await printUpWelcome(host, { cluster, tls }, { ...lifetime, unavailable, tookMs, detached: false });
+  await printUpWelcome(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: false });
   return { ...runningCluster, done };
 }
 
@@ -274,11 +274,11 @@ async function printUpWelcome(
   options: UpOptions & { readonly tookMs: number; readonly detached: boolean },
 ): Promise<void> {
   const { cluster } = knownCluster;
-  const merged = options.mergeKubeconfig ? await mergeOrWarn(host, cluster) : undefined;
+  const mergeResult = options.mergeKubeconfig ? await mergeOrWarn(host, cluster) : undefined;
   const kubeconfigCommand =
-    merged === undefined
+    mergeResult === undefined
       ? `export KUBECONFIG=${shellQuote(clusterPaths(cluster.dataDirectory).kubeconfig)}`
-      : `kubectl config use-context ${merged.context}   # already selected; stays in ${merged.path} until the cluster stops`;
+      : `kubectl config use-context ${mergeResult.context}   # already selected; stays in ${mergeResult.path} until the cluster stops`;
   const kubelab = `${invokedCommand(host)}${clusterFlag(host.dataDirectory, cluster.dataDirectory)}`;
   const suggestions: SuggestedCommand[] = [
     [

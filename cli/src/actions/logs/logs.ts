@@ -8,7 +8,7 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import { resolveNamespace } from '../../features/kubeconfig/chosen-namespace.js';
 import { buildLogFilter, type Selection } from '../../features/logs/filter.js';
 import { explainNoLines } from '../../features/logs/no-lines.js';
-import { newPages, type QueryLogs, storedPages } from '../../features/logs/pages.js';
+import { followPages, type QueryLogs, storedPages } from '../../features/logs/pages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { type LogFormat, LogPrinter } from './printer.js';
 
@@ -66,15 +66,15 @@ export async function printLogs(
   const seenGaps = new SeenGaps();
   let position = '';
   let printed = 0;
-  let laterGaps: Gap[] = [];
+  let deferredGaps: Gap[] = [];
   for await (const { lines, gaps, older, ...page } of storedPages(queryLogs, filter, lineLimit)) {
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
     const beginsTail = printed === 0 && (older !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
-    const unprinted = [...laterGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
-    laterGaps = unprinted.filter(({ timeMs }) => timeMs > toMs);
+    const unprinted = [...deferredGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
+    deferredGaps = unprinted.filter(({ timeMs }) => timeMs > toMs);
     await printer.print(
       withGaps(
         lines,
@@ -84,15 +84,15 @@ export async function printLogs(
     printed += lines.length;
     position = page.position;
   }
-  await printer.print(withGaps([], laterGaps));
+  await printer.print(withGaps([], deferredGaps));
   if (printed === 0 && lineLimit > 0) {
-    const { message, isUnknown } = await explainNoLines(queryLogs, filter, request.components);
-    if (isUnknown && (!follow || filter.component !== undefined)) throw new UsageError(message);
-    printer.note(follow ? `${message}. Waiting for new lines.` : message);
+    const { message, isUnknownSource } = await explainNoLines(queryLogs, filter, request.components);
+    if (isUnknownSource && (!follow || filter.component !== undefined)) throw new UsageError(message);
+    printer.printNotice(follow ? `${message}. Waiting for new lines.` : message);
   }
   if (!follow) return;
-  const note = (text: string) => printer.note(text);
-  for await (const { lines, gaps } of newPages(queryLogs, filter, position, { timers: world.timers, note }))
+  const note = (text: string) => printer.printNotice(text);
+  for await (const { lines, gaps } of followPages(queryLogs, filter, position, { timers: world.timers, note }))
     await printer.print(withGaps(lines, seenGaps.add(gaps)));
 }
 

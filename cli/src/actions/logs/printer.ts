@@ -31,26 +31,26 @@ export class LogPrinter {
 
   async print(entries: readonly LogEntry[]): Promise<void> {
     for (const entry of entries) {
-      if ('gap' in entry) this.note(`${timeOfDay(entry.gap.timeMs)} ${gapText(entry.gap)}`);
+      if ('gap' in entry) this.printNotice(`${timeOfDay(entry.gap.timeMs)} ${gapText(entry.gap)}`);
       else this.#bufferLine(entry.line);
     }
     this.#flush();
     await this.#terminal.drained?.();
   }
 
-  note(text: string): void {
+  printNotice(text: string): void {
     this.#flush();
     this.#terminal.progress(`-- ${text}`);
   }
 
   #bufferLine(line: LogLine): void {
     const day = this.#format === 'text' ? dayOf(line.timeMs) : this.#currentDay;
-    if (day !== this.#currentDay) this.note(`${day} (UTC)`);
+    if (day !== this.#currentDay) this.printNotice(`${day} (UTC)`);
     this.#currentDay = day;
     const source = `${line.namespace}/${line.pod}/${line.container} ${line.stream}`;
     if (this.#partialLineSource !== undefined && this.#partialLineSource !== source) {
       this.#buffer += '\n';
-      this.note(`the last line from ${this.#partialLineSource} is incomplete and continues later`);
+      this.printNotice(`the last line from ${this.#partialLineSource} is incomplete and continues later`);
     }
     this.#partialLineSource = this.#format === 'raw' && line.partial ? source : undefined;
     this.#buffer += `${this.#formatLine(line)}${this.#partialLineSource === undefined ? '\n' : ''}`;

@@ -18,8 +18,8 @@ export async function metrics(host: CommandHost, dataDirectory: string, name: st
   const context = host.wireContext('kubelab');
   if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {
     const apiserverAddresses = allComponents.filter(({ kind }) => kind === 'apiserver').map(({ listen }) => listen);
-    const listenAddresses = spec.kind === 'apiserver' ? [spec.listen] : apiserverAddresses;
-    const transport = connectApiserver(context, { addresses: listenAddresses, tls });
+    const targetAddresses = spec.kind === 'apiserver' ? [spec.listen] : apiserverAddresses;
+    const transport = connectApiserver(context, { addresses: targetAddresses, tls });
     const path = spec.kind === 'apiserver' ? '/metrics' : `/api/v1/nodes/${name}/proxy/metrics`;
     const { body, ...head } = await transport.request({ method: 'GET', path });
     await transport.close();

@@ -25,7 +25,7 @@ export function changeCluster(
     const { knownCluster, client, docker } = session;
     if (change.action === 'add') await checkAddition(knownCluster, change);
     const requestChange = () => client.reshape(change);
-    const names = await (docker?.noting(requestChange) ?? requestChange());
+    const names = await (docker?.requestChange(requestChange) ?? requestChange());
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
     // With Compose, the wrapper script may have to run Docker first. It then resumes the change with `kubelab
     // finish`.
@@ -49,7 +49,7 @@ export function finishChanges(host: CommandHost, dataDirectory: string): Promise
       phase ? [name] : [],
     );
     const state: ChangeState = { action: 'finish', names, stage: 'follow' };
-    if (!(await docker?.interrupted(encodeChangeState(state)))) await completeChange(session, state);
+    if (!(await docker?.resumeInterrupted(encodeChangeState(state)))) await completeChange(session, state);
   });
 }
 

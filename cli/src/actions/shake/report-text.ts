@@ -12,7 +12,7 @@ import {
   type Report,
 } from '../../features/shake/contract.js';
 import {
-  leadingTime,
+  leadingTimePattern,
   listLinesMax,
   outcomeLabels,
   outputCharactersMax,
@@ -34,7 +34,7 @@ function section(title: string, lines: readonly string[], linesMax = listLinesMa
 function excerptOf(output: readonly string[]): string[] {
   const lines = output
     .filter((line) => !stackLine.test(line))
-    .map((line) => [...line.replace(leadingTime, '').replaceAll('\t', ' ')])
+    .map((line) => [...line.replace(leadingTimePattern, '').replaceAll('\t', ' ')])
     .map((characters) =>
       characters.length > outputCharactersMax
         ? characters.toSpliced(outputCharactersMax / 2, characters.length - outputCharactersMax, ' ... ')
@@ -76,7 +76,7 @@ export function formatReport(report: Report): string[] {
       ),
     ]);
   const header = ['KIND', ...outcomes.map((outcome) => outcomeLabels[outcome].toUpperCase())];
-  const notRun = plansWithOutcome('notRun');
+  const skippedPlans = plansWithOutcome('notRun');
   const sections = [
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...formatFinding(finding, plans)]),
     section('Not compared, because the values vary even without faults', report.varying),
@@ -89,8 +89,8 @@ export function formatReport(report: Report): string[] {
       plansWithOutcome('inconclusive').map(({ plan, reason }) => `${plan}: ${reason}`),
     ),
     section(
-      `Not run, because ${notRun[0]?.reason}`,
-      notRun.map(({ plan }) => plan),
+      `Not run, because ${skippedPlans[0]?.reason}`,
+      skippedPlans.map(({ plan }) => plan),
     ),
     rows.length === 0 ? [] : columns([header, ...rows]),
   ];
@@ -111,7 +111,7 @@ function escapeXml(text: string): string {
  * One test case for each plan. A plan that was inconclusive, did not run or never triggered its fault is
  * reported as skipped.
  */
-export function junitXml({ title, seconds, plans, findings }: Report): string {
+export function formatJunitXml({ title, seconds, plans, findings }: Report): string {
   const failureElement = (finding: Finding) =>
     `<failure message="${escapeXml(finding.differences[0]?.text ?? '')}">${escapeXml(formatFinding(finding, plans).join('\n'))}</failure>`;
   const bodyOf = ({ plan, outcome, reason }: PlanResult) => {

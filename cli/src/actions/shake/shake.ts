@@ -23,7 +23,7 @@ import {
 } from '../../features/test-run/start-options.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
-import { junitXml, formatReport } from './report-text.js';
+import { formatJunitXml, formatReport } from './report-text.js';
 
 /** The flags of `kubelab shake`. Durations are in milliseconds. */
 export interface ShakeFlags extends ClusterFlags {
@@ -47,7 +47,7 @@ export interface ShakeFlags extends ClusterFlags {
 
 interface Invocation {
   readonly scenario: string;
-  readonly operator: readonly string[];
+  readonly operatorCommand: readonly string[];
   readonly flags: ShakeFlags;
   /** The flags that are needed to reproduce a run. */
   readonly repeatedFlags: readonly string[];
@@ -72,8 +72,8 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const { flags } = invocation;
   const options = await searchOptionsOf(host, invocation);
   const { launchCluster, jobs } = await createClusterStarter(host, invocation).catch(rethrowStartError);
-  const junit = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
-  if (junit !== undefined) await world.disk.makeDirectory(dirname(junit));
+  const junitPath = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
+  if (junitPath !== undefined) await world.disk.makeDirectory(dirname(junitPath));
   const interruption = new AbortController();
   host.onInterrupt(async () => interruption.abort());
   const { signal } = interruption;
@@ -82,7 +82,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
     signal,
     launchCluster: () => launchCluster().catch(rethrowStartError),
     operator: {
-      command: invocation.operator,
+      command: invocation.operatorCommand,
       env: host.env,
       directory: host.resolvePath('.'),
       onLine: flags.verbose ? (line) => terminal.progress(`  | ${line}`) : undefined,
@@ -105,14 +105,14 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   );
   if (flags.output === 'json') terminal.print(JSON.stringify(report, undefined, 2));
   else for (const line of ['', ...formatReport(report)]) terminal.print(line);
-  if (junit !== undefined) await world.disk.writeFileAtomic(junit, junitXml(report), { mode: 0o644 });
+  if (junitPath !== undefined) await world.disk.writeFileAtomic(junitPath, formatJunitXml(report), { mode: 0o644 });
   return exitCodeOf(report);
 }
 
 /** Returns the function that starts a cluster for one run, and how many runs can be concurrent. */
 async function createClusterStarter(
   { world, terminal, env, resolvePath }: CommandHost,
-  { flags, operator }: Invocation,
+  { flags, operatorCommand }: Invocation,
 ): Promise<Pick<RunSettings, 'launchCluster'> & { readonly jobs: number }> {
   const options = startOptionsOf(flags, resolvePath);
   const paths = {
@@ -120,18 +120,18 @@ async function createClusterStarter(
     manifests: flags.manifests?.map(resolvePath) ?? [],
   };
   // Operators scaffolded by kubebuilder disable their webhook server when ENABLE_WEBHOOKS=false.
-  const areWebhooksDisabled = env.ENABLE_WEBHOOKS === 'false' || operator.includes('ENABLE_WEBHOOKS=false');
+  const areWebhooksDisabled = env.ENABLE_WEBHOOKS === 'false' || operatorCommand.includes('ENABLE_WEBHOOKS=false');
   const objects = areWebhooksDisabled
     ? undefined
     : await readWithWebhooks(world, paths, (text) => terminal.progress(`warning: ${text}`));
   if (objects === undefined) {
-    if (operator.some((arg) => arg.includes('{webhook-')))
+    if (operatorCommand.some((arg) => arg.includes('{webhook-')))
       throw new UsageError(
         'the command has a webhook placeholder, but --crds and --manifests define no webhooks',
       );
     return { jobs: flags.jobs, launchCluster: async () => ({ cluster: await startCluster(options) }) };
   }
-  const picksPorts = operator.some((arg) => arg.includes(portPlaceholder));
+  const picksPorts = operatorCommand.some((arg) => arg.includes(portPlaceholder));
   terminal.progress(`Webhooks call the operator at ${picksPorts ? portPlaceholder : `port ${defaultPort}`}`);
   if (!picksPorts && flags.jobs > 1)
     terminal.progress(
@@ -169,8 +169,8 @@ async function searchOptionsOf(
 }
 
 function parseIgnoreFlag(text: string): IgnoreRule {
-  const ignore = parseIgnore(text);
-  if (ignore !== undefined) return ignore;
+  const rule = parseIgnore(text);
+  if (rule !== undefined) return rule;
   throw new UsageError(
     `--ignore takes RESOURCE[/NAME][:.PATH], such as configmaps/cache-* or shops:.status.lastSync, not '${text}'`,
   );
@@ -186,13 +186,13 @@ function identityOf(serviceAccount: string | undefined): RunSettings['identity']
 }
 
 function reproduceCommand(
-  { scenario, operator, repeatedFlags }: Invocation,
+  { scenario, operatorCommand, repeatedFlags }: Invocation,
   plan: Plan | undefined,
   steps: readonly number[],
 ): string {
   const selectionFlags = ['--steps', steps.filter((step) => step > 0).join(',') || '0'];
   if (plan !== undefined) selectionFlags.push('--plan', planText(plan));
-  return ['kubelab', 'shake', ...repeatedFlags, ...selectionFlags, scenario, '--', ...operator]
+  return ['kubelab', 'shake', ...repeatedFlags, ...selectionFlags, scenario, '--', ...operatorCommand]
     .map(shellQuote)
     .join(' ');
 }

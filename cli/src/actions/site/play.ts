@@ -35,7 +35,7 @@ export async function testCustomMaterial(
 ): Promise<void> {
   const tests = [
     ...(exercises === undefined ? [] : await loadExerciseTests(disk, exercises)),
-    ...(labs === undefined ? [] : await labTests(disk, labs)),
+    ...(labs === undefined ? [] : await loadLabTests(disk, labs)),
   ];
   let failureCount = 0;
   for (const { title, runsInTab, mustPass, play } of tests) {
@@ -68,14 +68,14 @@ async function loadExerciseTests(disk: Disk, folder: string): Promise<MaterialTe
         runsInTab: exercise.summary.runsInTab,
         mustPass: repairs.length > 1,
         play: async (runCommand) =>
-          (await outputIfFailed(runCommand, `kubelab exercise start ${name}`)) ??
+          (await runForFailureOutput(runCommand, `kubelab exercise start ${name}`)) ??
           verifyRepair(runCommand, repair),
       });
   }
   return tests;
 }
 
-async function labTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
+async function loadLabTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
   const tests: MaterialTest[] = [];
   for (const name of await disk.list(folder)) {
     const path = join(folder, name, 'lab.yaml');
@@ -86,13 +86,13 @@ async function labTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
       title: `lab ${name}`,
       runsInTab,
       mustPass: false,
-      play: (runCommand) => outputIfFailed(runCommand, command),
+      play: (runCommand) => runForFailureOutput(runCommand, command),
     });
   }
   return tests;
 }
 
-async function outputIfFailed(runCommand: RunInShell, command: string): Promise<string | undefined> {
+async function runForFailureOutput(runCommand: RunInShell, command: string): Promise<string | undefined> {
   const { code, output } = await runCommand(command);
   return code === 0 ? undefined : output;
 }

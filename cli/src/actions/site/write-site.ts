@@ -14,7 +14,7 @@ const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 /** Lists the generated assets, so that regenerating the site deletes only files that kubelab wrote. */
 const assetListFile = 'kubelab-files.txt';
 /** The dashboard runs a simulated cluster in the browser tab if index.html contains this element. */
-const marker = '<meta name="kubelab-tab"';
+const siteMetaTag = '<meta name="kubelab-tab"';
 const contentSecurityPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
 type SiteHost = Pick<CommandHost, 'world' | 'root' | 'version' | 'terminal' | 'env'>;
@@ -40,17 +40,17 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
     if (name !== licensesFile) bundleFiles.set(name, await disk.readFile(join(bundleFolder, name)));
   const hash = createHash('sha256').update(Buffer.concat([...bundleFiles.values()]));
   const build = hash.update(JSON.stringify(files)).digest('hex').slice(0, 8);
-  const isMaterial = ([path]: Site['files'][number]) => /^\w+\/(labs|exercises)\//.test(path);
+  const isLabOrExercise = ([path]: Site['files'][number]) => /^\w+\/(labs|exercises)\//.test(path);
   const material = `material-${build}.json`;
   const site: Site = {
     version: host.version,
     build,
-    files: files.filter((file) => !isMaterial(file)),
+    files: files.filter((file) => !isLabOrExercise(file)),
     material,
   };
   const assets = new Map<string, string | Uint8Array>([[`site-${build}.json`, JSON.stringify(site)]]);
   for (const [name, bytes] of bundleFiles) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
-  assets.set(material, JSON.stringify(files.filter(isMaterial)));
+  assets.set(material, JSON.stringify(files.filter(isLabOrExercise)));
   if (options.play !== false) await testCustomMaterial(host, options, { site, assets });
   await uninterrupted(() => publish(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
 }
@@ -89,7 +89,7 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   await removeEarlierAssets(disk, join(folder, 'assets'));
   const metaTags = [
     `<meta http-equiv="content-security-policy" content="${contentSecurityPolicy}" />`,
-    `${marker} content="${build}" />`,
+    `${siteMetaTag} content="${build}" />`,
     ...(onlyOwn ? ['<meta name="kubelab-only-own" />'] : []),
   ].join('\n    ');
   const html = await readUserFile(disk, join(dashboardFolder, 'index.html'));
@@ -136,7 +136,7 @@ async function requireSiteFolder(disk: Disk, folder: string): Promise<void> {
   if (fileNames.every((name) => name.startsWith('.'))) return;
   if (
     fileNames.includes('index.html') &&
-    Buffer.from(await disk.readFile(join(folder, 'index.html'))).includes(marker)
+    Buffer.from(await disk.readFile(join(folder, 'index.html'))).includes(siteMetaTag)
   )
     return;
   throw new UsageError(`${folder} contains other files; choose a new or empty folder`);

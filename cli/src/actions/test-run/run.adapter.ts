@@ -35,7 +35,7 @@ export async function runTest(
   const sharesTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor));
   let received: NodeJS.Signals | undefined;
   let tree: ProcessTree | undefined;
-  const interrupted = new Promise<void>((onInterrupt) => {
+  const interruption = new Promise<void>((onInterrupt) => {
     for (const signal of terminationSignals)
       process.on(signal, () => {
         received = signal;
@@ -53,14 +53,14 @@ export async function runTest(
   try {
     if (received !== undefined) return exitCodeOfSignal(received);
     // Drops these variables. If kubelab runs in a pod, many clients would prefer them to KUBECONFIG.
-    const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inherited } = host.env;
-    const env = { ...inherited, KUBECONFIG: cluster.kubeconfig.path };
+    const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inheritedEnv } = host.env;
+    const env = { ...inheritedEnv, KUBECONFIG: cluster.kubeconfig.path };
     tree = await startProcessTree({ command, env, sharesTerminal });
     const exitCode = await tree.exited;
     await tree.end(leftoverGraceMs);
     if (exitCode !== 0 && flags.keep && received === undefined) {
       await printAccess(host, cluster, exitCode);
-      await interrupted;
+      await interruption;
     }
     return exitCode;
   } finally {

@@ -24,8 +24,8 @@ export function formatObjectHistory(
     }
     if (revision.followsGap) lines.push(`${indent}(writes are missing here: no apiserver has reported them)`);
     const author = styled(terminal, 'bold', authorOf(revision).padEnd(width));
-    const lead = `${String(revision.revision).padStart(7)}  ${dim(formatTime(timeMs).padEnd(12))}`;
-    lines.push(`${lead}  ${author}  ${summaryOf(revision, index === 0)}`);
+    const prefix = `${String(revision.revision).padStart(7)}  ${dim(formatTime(timeMs).padEnd(12))}`;
+    lines.push(`${prefix}  ${author}  ${summaryOf(revision, index === 0)}`);
     const reason = directCause ?? (user === undefined ? undefined : `by ${user}`);
     if (reason !== undefined) lines.push(`${indent}${dim(reason)}`);
     const isNewCause = firstCause !== directCause && revision.traceId !== revisions[index - 1]?.traceId;

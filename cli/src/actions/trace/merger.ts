@@ -1,7 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import { ConnectionJoiner } from '@kubelab/telemetry/connections';
 import { connectionMatches, unrecordedConnectionsHint } from '../../features/trace/connection-filter.js';
-import { matches, type TraceFilter } from '../../features/trace/message-filter.js';
+import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
 import { SeenMessageKinds } from '../../features/trace/passing-messages.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { RoutineMessages, routineDescription } from '../../features/trace/routine-messages.js';
@@ -56,14 +56,14 @@ export class TraceMerger {
 
   add(record: MessageRecord): void {
     if (isTraffic(record)) {
-      if (matches(record, { ...this.#filter, about: undefined })) this.#pending.push(record);
+      if (matchesFilter(record, { ...this.#filter, about: undefined })) this.#pending.push(record);
       return;
     }
     this.#seenMessages.add(record);
     this.#routine.observe(record);
     if (this.#connectionJoiner.add(record, this.#host.world.clock.monotonicMs())) return;
-    const storedRecord = this.#filter.bodies ? this.#bodyPrinter.keep(record) : record;
-    if (matches(record, this.#filter)) this.#pending.push(storedRecord);
+    const storedRecord = this.#filter.bodies ? this.#bodyPrinter.add(record) : record;
+    if (matchesFilter(record, this.#filter)) this.#pending.push(storedRecord);
     // Without `follow`, the components' own limits bound the number of records.
     if (this.#filter.follow && this.#pending.length > pendingMax) this.flush(true);
   }
@@ -122,7 +122,7 @@ export class TraceMerger {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
       const { terminal } = this.#host;
       const { output } = this.#filter;
-      const lines = this.#bodyPrinter.linesOf(terminal, record, output) ?? [
+      const lines = this.#bodyPrinter.formatMessage(terminal, record, output) ?? [
         output === 'json' ? JSON.stringify(record) : this.#datePrefix(record) + formatRecord(terminal, record),
       ];
       if (lines.length === 0) continue;

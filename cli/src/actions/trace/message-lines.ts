@@ -42,30 +42,30 @@ export function formatRecord(terminal: Terminal, record: MessageRecord): string 
  */
 export class BodyPrinter {
   readonly #archive = new MessageArchive(messagesPerList);
-  readonly #listed = new WeakMap<MessageRecord, ListedMessage>();
+  readonly #archivedMessages = new WeakMap<MessageRecord, ListedMessage>();
   readonly #printedResponses = new Set<number>();
 
   /**
    * Stores a message for later formatting. Call this for filtered-out messages too, because they may be
    * responses to requests that are printed.
    */
-  keep(record: CapturedRecord): MessageRecord {
-    const listed = this.#archive.add(record);
-    this.#listed.set(listed, listed);
-    return listed;
+  add(record: CapturedRecord): MessageRecord {
+    const archivedMessage = this.#archive.add(record);
+    this.#archivedMessages.set(archivedMessage, archivedMessage);
+    return archivedMessage;
   }
 
   /** Returns undefined for a record that this printer has not stored. */
-  linesOf(terminal: Terminal, record: MessageRecord, output: 'text' | 'json'): string[] | undefined {
-    const listed = this.#listed.get(record);
-    if (listed === undefined) return undefined;
-    if (this.#printedResponses.delete(listed.id)) return [];
-    const opened = this.#archive.open(listed);
+  formatMessage(terminal: Terminal, record: MessageRecord, output: 'text' | 'json'): string[] | undefined {
+    const archivedMessage = this.#archivedMessages.get(record);
+    if (archivedMessage === undefined) return undefined;
+    if (this.#printedResponses.delete(archivedMessage.id)) return [];
+    const details = this.#archive.open(archivedMessage);
     if (this.#printedResponses.size >= printedResponsesMax) this.#printedResponses.clear();
     // Within one millisecond, a response can be sorted before its request.
-    if (opened.answer !== undefined)
-      this.#printedResponses.add(opened.id === listed.id ? opened.answer.id : opened.id);
-    return output === 'json' ? [JSON.stringify(opened)] : formatMessageDetails(terminal, opened);
+    if (details.answer !== undefined)
+      this.#printedResponses.add(details.id === archivedMessage.id ? details.answer.id : details.id);
+    return output === 'json' ? [JSON.stringify(details)] : formatMessageDetails(terminal, details);
   }
 }
 

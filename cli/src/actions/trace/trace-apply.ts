@@ -11,7 +11,7 @@ import {
   waitUntilServing,
 } from '../../features/trace/apply-objects.js';
 import { type CollectedSpans, collectSpans } from '../../features/trace/collect-spans.js';
-import { causalPathTo, lastEffect } from '../../features/trace/trace-way.js';
+import { causalPathTo, findLastEffect } from '../../features/trace/trace-way.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { formatSpanTree } from './trace-spans.js';
@@ -58,7 +58,7 @@ export async function traceApply(
     root,
     untilMs,
   };
-  let notReady: readonly string[] = [];
+  let unreadyObjects: readonly string[] = [];
   try {
     const targets: Target[] = [];
     for (const object of objects) {
@@ -66,8 +66,8 @@ export async function traceApply(
       await applyTarget(applyContext, target);
       targets.push(target);
     }
-    notReady = await waitUntilServing(applyContext, targets);
-    span?.end(notReady.length === 0 ? undefined : `not ready: ${notReady.join(', ')}`);
+    unreadyObjects = await waitUntilServing(applyContext, targets);
+    span?.end(unreadyObjects.length === 0 ? undefined : `not ready: ${unreadyObjects.join(', ')}`);
   } finally {
     span?.end('failed');
     await transport.close();
@@ -76,8 +76,8 @@ export async function traceApply(
   const traceId = root.slice(3, 35);
   const collectedSpans = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
   printTrace(host, collectedSpans, options);
-  for (const objectName of notReady) host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);
-  return notReady.length === 0 ? 0 : 1;
+  for (const objectName of unreadyObjects) host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);
+  return unreadyObjects.length === 0 ? 0 : 1;
 }
 
 function printTrace(host: CommandHost, collectedSpans: CollectedSpans, { output, all: showsAllSpans }: TraceApplyOptions): void {
@@ -90,7 +90,7 @@ function printTrace(host: CommandHost, collectedSpans: CollectedSpans, { output,
 /** Formats the causal path from the apply to its final effect, then the tree of spans. */
 function formatTrace(terminal: Terminal, collectedSpans: CollectedSpans, showsAllSpans: boolean): string[] {
   const { spans } = collectedSpans;
-  const effect = lastEffect(spans);
+  const effect = findLastEffect(spans);
   const effectLabel = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
   const pathLines =
     effect === undefined

@@ -13,7 +13,7 @@ import { settleMs, type TraceMerger } from './merger.js';
  * While no message matches the filter, a hint that lists the observed message kinds is refreshed at this
  * interval.
  */
-const noticeDelayMs = 3_000;
+const noMatchHintMs = 3_000;
 /**
  * If no component is connected for this time, the cluster has stopped. Restarting a killed component takes
  * less time than this.
@@ -47,7 +47,7 @@ export async function followMessages(
     client: dialWire(context, { addresses: [listen], tls: knownCluster.tls, to: name }),
   }));
   const componentNames = targets.map(({ name }) => name);
-  const live = new LiveMessages(componentNames);
+  const liveMessages = new LiveMessages(componentNames);
   const feedOptions = {
     method: 'debug.messages',
     contentsOf: filter.bodies ? componentNames : undefined,
@@ -59,7 +59,7 @@ export async function followMessages(
       const batch = parseMessageRecords(head);
       // With --bodies, skips messages without content. They were sent before the stream opened and enabled
       // content capture.
-      for (const record of live.select(name, batch))
+      for (const record of liveMessages.select(name, batch))
         if (!filter.bodies || 'content' in record) merger.add(record);
       return Math.max(0, ...batch.map(({ timeMs }) => timeMs));
     };
@@ -67,7 +67,7 @@ export async function followMessages(
   });
   const checkConnections = createConnectionMonitor(targets, {
     lost: (name) => {
-      for (const record of live.lost(name)) merger.add(record);
+      for (const record of liveMessages.takeUnreported(name)) merger.add(record);
       terminal.progress(`${name} is not responding; any messages that it still sends are missing`);
     },
     back: (name) => terminal.progress(`${name} is responding again`),
@@ -81,7 +81,7 @@ export async function followMessages(
     terminal.progress('no component is responding: the cluster has stopped');
     stop.abort();
   }, settleMs / 2);
-  const hintTimer = timers.setInterval(() => merger.explainNoOutput(), noticeDelayMs);
+  const hintTimer = timers.setInterval(() => merger.explainNoOutput(), noMatchHintMs);
   await Promise.all(readers);
   hintTimer.cancel();
   tick.cancel();
@@ -95,7 +95,7 @@ export async function followMessages(
  */
 function createConnectionMonitor(
   targets: readonly QueryTarget[],
-  on: Record<'lost' | 'back', (name: string) => void>,
+  listeners: Record<'lost' | 'back', (name: string) => void>,
 ): () => void {
   const connectionStates = new Map<string, 'connected' | 'failing' | 'lost'>();
   return () => {
@@ -103,10 +103,10 @@ function createConnectionMonitor(
       const state = connectionStates.get(name);
       if (client.connected) {
         connectionStates.set(name, 'connected');
-        if (state === 'lost') on.back(name);
+        if (state === 'lost') listeners.back(name);
       } else if (state === 'failing') {
         connectionStates.set(name, 'lost');
-        on.lost(name);
+        listeners.lost(name);
       } else if (state === 'connected' || (state === undefined && client.dialFailures > 0)) {
         connectionStates.set(name, 'failing');
       }

@@ -3,7 +3,7 @@ import { styled, type Terminal } from '@kubelab/terminal';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { NoHistoryError, withHistory } from '../../cluster/history-client.js';
 import { parseObjectName } from '../../cluster/named-object.js';
-import { clusterOf, isListening } from '../../cluster/running-cluster.js';
+import { clusterOf, isClusterListening } from '../../cluster/running-cluster.js';
 import { describeRevisions, writeSpanOf } from '../../features/trace/object-history.js';
 import type { StoredState } from '../../features/trace/object-states.js';
 import {
@@ -35,7 +35,7 @@ export async function traceObject(
   const { location, states, before, after, spans } = await withHistory(host, dataDirectory, (history) =>
     readTimeline({ host, cluster, options, history }),
   ).catch(async (error: unknown) => {
-    if (!(error instanceof NoHistoryError) || !(await isListening(host.world, cluster))) throw error;
+    if (!(error instanceof NoHistoryError) || !(await isClusterListening(host.world, cluster))) throw error;
     terminal.progress(withCommands(error.message));
     terminal.progress(
       'Without history-0, only the last few minutes of revisions are available, some without a timestamp.',
@@ -74,13 +74,13 @@ export function revisionCauseLines(
   const traced = states.findLast((state) => writeSpanOf(state, spans) !== undefined);
   const writeSpan = traced && writeSpanOf(traced, spans);
   const { revision, trace } = states.at(-1) ?? { revision: 0, trace: undefined };
-  const later = isSampled(trace)
+  const untracedNote = isSampled(trace)
     ? `The spans of revision ${revision} are missing, or have not arrived yet.`
     : 'Later revisions were not traced.';
   if (traced !== undefined && writeSpan !== undefined)
     return [
       ...formatCausalPath(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, writeSpan)),
-      ...(traced.revision === revision ? [] : [later]),
+      ...(traced.revision === revision ? [] : [untracedNote]),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];
   if (isSampled(trace)) return [`The trace of revision ${revision} is no longer stored.`];

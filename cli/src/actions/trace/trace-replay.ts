@@ -1,7 +1,7 @@
 import type { RecordingEntry } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { pause } from '../../features/trace/component-feed.js';
-import { matches, type TraceFilter } from '../../features/trace/message-filter.js';
+import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
 import { readRecordingFile } from '../../features/trace/recording-file.js';
 import { RoutineMessages } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -55,8 +55,8 @@ class Player {
   readonly #options: PlayerOptions;
   readonly #hasFilter: boolean;
   /** The last printed state of each component, member and fault, by name. */
-  readonly #lastText = new Map<string, string>();
-  #messages = 0;
+  readonly #lastTextByKey = new Map<string, string>();
+  #messageCount = 0;
 
   constructor(terminal: Terminal, startedAtMs: number, options: PlayerOptions) {
     this.#terminal = terminal;
@@ -66,15 +66,15 @@ class Player {
   }
 
   get isLimitReached(): boolean {
-    return this.#messages >= (this.#options.limit ?? Number.POSITIVE_INFINITY);
+    return this.#messageCount >= (this.#options.limit ?? Number.POSITIVE_INFINITY);
   }
 
   formatEntry(entry: RecordingEntry): string[] {
     if ('message' in entry) {
       const { routine } = this.#options;
-      if (!matches(entry.message, this.#options)) return [];
+      if (!matchesFilter(entry.message, this.#options)) return [];
       if (routine.hides(entry.message, this.#options)) return [];
-      this.#messages += 1;
+      this.#messageCount += 1;
       return [
         this.#options.output === 'json'
           ? JSON.stringify(entry.message)
@@ -91,23 +91,23 @@ class Player {
     if ('span' in entry) return [];
     if ('fault' in entry) {
       const { id, state, text, error } = entry.fault;
-      return this.#ifChanged(id, `fault ${id} ${state}: ${text}${error === undefined ? '' : ` (${error})`}`);
+      return this.#emitIfChanged(id, `fault ${id} ${state}: ${text}${error === undefined ? '' : ` (${error})`}`);
     }
     if ('status' in entry)
       return entry.status.flatMap(({ name, state, role }) =>
-        this.#ifChanged(
+        this.#emitIfChanged(
           `status ${name}`,
           `${name} is ${[state, role].filter((word) => word !== '').join(', ')}`,
         ),
       );
     return entry.raft.flatMap(({ name, role, term }) =>
-      this.#ifChanged(`raft ${name}`, `${name} is ${role} in term ${term}`),
+      this.#emitIfChanged(`raft ${name}`, `${name} is ${role} in term ${term}`),
     );
   }
 
-  #ifChanged(key: string, text: string): string[] {
-    if (this.#lastText.get(key) === text) return [];
-    this.#lastText.set(key, text);
+  #emitIfChanged(key: string, text: string): string[] {
+    if (this.#lastTextByKey.get(key) === text) return [];
+    this.#lastTextByKey.set(key, text);
     return [text];
   }
 

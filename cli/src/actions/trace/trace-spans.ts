@@ -1,4 +1,4 @@
-import { joinTrace, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
+import { buildTraceTree, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import type { CollectedSpans } from '../../features/trace/collect-spans.js';
 import { spanSubject } from '../../features/trace/trace-way.js';
@@ -44,27 +44,27 @@ class TraceCondenser {
  * name.
  */
 export function formatSpanTree(terminal: Terminal, { spans, silent }: CollectedSpans, showsAll: boolean): string[] {
-  const joined = joinTrace(spans);
+  const tree = buildTraceTree(spans);
   const short = new TraceCondenser();
   const selectVisible = (nodes: readonly TraceNode[]) => (showsAll ? nodes : short.shorten(nodes));
-  const roots = selectVisible(joined.roots);
+  const roots = selectVisible(tree.roots);
   // A user's request has a parent span in the client, which does not report its spans.
   // Such requests are therefore shown as roots instead of orphans.
-  const [userRequests, lost] = splitBy(selectVisible(joined.orphans), ({ span }) => isUserRequest(span));
+  const [userRequests, orphans] = splitBy(selectVisible(tree.orphans), ({ span }) => isUserRequest(span));
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
-  const visit = (node: TraceNode, lead: string, branch: string, childIndent: string) => {
-    lines.push(formatSpan(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, showsAll }));
+  const visit = (node: TraceNode, treePrefix: string, branch: string, childIndent: string) => {
+    lines.push(formatSpan(terminal, node.span, { startMs, width, treePrefix: `${treePrefix}${branch}`, showsAll }));
     node.children.forEach((child, index) => {
       const isLastChild = index === node.children.length - 1;
-      visit(child, `${lead}${childIndent}`, isLastChild ? '└ ' : '├ ', isLastChild ? '  ' : '│ ');
+      visit(child, `${treePrefix}${childIndent}`, isLastChild ? '└ ' : '├ ', isLastChild ? '  ' : '│ ');
     });
   };
   for (const root of [...roots, ...userRequests]) visit(root, '', '', '');
-  if (lost.length > 0)
+  if (orphans.length > 0)
     lines.push('', 'The cause of these steps is unknown, because a component was killed afterwards:');
-  for (const orphan of lost) visit(orphan, '', '', '');
+  for (const orphan of orphans) visit(orphan, '', '', '');
   const instances = new Set(spans.map(({ instance }) => instance));
   const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
   const printed = lines.slice(0, linesMax);
@@ -92,21 +92,21 @@ function formatSpan(
   {
     startMs,
     width,
-    lead,
+    treePrefix,
     showsAll,
-  }: { readonly startMs: number; readonly width: number; readonly lead: string; readonly showsAll: boolean },
+  }: { readonly startMs: number; readonly width: number; readonly treePrefix: string; readonly showsAll: boolean },
 ): string {
   const offsetText = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
   const took = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);
   const subject = showsAll ? fullSubject(span) : spanSubject(span);
-  const links =
+  const extraCausesText =
     span.links.length === 0
       ? ''
       : ` (and ${span.links.length} more ${span.links.length === 1 ? 'cause' : 'causes'})`;
   const error = errorText(terminal, span.error, showsAll);
   const times = styled(terminal, 'dim', `${offsetText} +${took} ms`);
   const name = styled(terminal, 'bold', span.name);
-  return `${times}  ${formatComponentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
+  return `${times}  ${formatComponentName(terminal, span.instance, width)}  ${treePrefix}${name} ${styled(terminal, 'dim', subject)}${extraCausesText}${error}`.trimEnd();
 }
 
 /** Matches a resourceVersion conflict, which is harmless: the writer reads the object again and retries. */

@@ -35,12 +35,12 @@ export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): strin
       );
     return [...(index > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...detailLines];
   });
-  const isIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
+  const isLastChangeIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)
     lines.push(...formatChange('Configuration change (may be unrelated)', change).map(printable));
   if (
     lastChange !== undefined &&
-    !isIrrelevant &&
+    !isLastChangeIrrelevant &&
     !configurationChanges.some((change) => isSameChange(change, lastChange))
   )
     lines.push(
@@ -61,8 +61,8 @@ export function formatNotes(notes: readonly string[]): string[] {
 }
 
 function formatFinding(finding: Finding, isCurrent: boolean): string[] {
-  const { state, links, changes, lastLogLine } = finding;
-  const lines = links.map((link, index) => {
+  const { state, links: causeChain, changes, lastLogLine } = finding;
+  const lines = causeChain.map((link, index) => {
     const prefix = index === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
     return `${prefix}${nameOf(link)} ${link.text}`;
   });

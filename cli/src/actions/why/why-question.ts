@@ -152,12 +152,12 @@ async function targetOf(
   { object, namespace }: { readonly object: string; readonly namespace: string },
 ): Promise<Target | undefined> {
   const [kindName = '', name] = object.split('/');
-  const info = findResourceByName(kindName === 'claim' ? 'pvc' : kindName.toLowerCase());
-  if (info === undefined || name === undefined) return undefined;
+  const kindInfo = findResourceByName(kindName === 'claim' ? 'pvc' : kindName.toLowerCase());
+  if (kindInfo === undefined || name === undefined) return undefined;
   // A namespace can have the name of a kind, such as `ingress` or `jobs`.
   if ((await get(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
-  const kind = diagnosedKinds.find((candidate) => candidate === info.kind);
-  if (kind !== undefined) return { kind, namespace: info.namespaced ? namespace : '', name };
+  const kind = diagnosedKinds.find((candidate) => candidate === kindInfo.kind);
+  if (kind !== undefined) return { kind, namespace: kindInfo.namespaced ? namespace : '', name };
   throw new UsageError(
     `'kubelab why' explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,
   );

@@ -22,13 +22,13 @@ const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
  * NAMESPACE/NAME. Returns no lines if the pod has no PVCs.
  */
 export async function explainVolumes(client: Client, podKey: string): Promise<string[]> {
-  return linesOf(client, podKey).catch((error: unknown) => {
+  return describeVolumes(client, podKey).catch((error: unknown) => {
     if (!(error instanceof ApiError || error instanceof UsageError)) throw error;
     return isNotFound(error) ? [] : [`its volumes cannot be read: ${error.message}`];
   });
 }
 
-async function linesOf(client: Client, podKey: string): Promise<string[]> {
+async function describeVolumes(client: Client, podKey: string): Promise<string[]> {
   const { namespace, name } = splitKey(podKey);
   const pod = await client.for<Pod>(podKind).get(namespace, name);
   if (claimNamesOf(pod).length === 0) return [];

@@ -100,7 +100,7 @@ export function formatDecision(
   isWhatIf: boolean,
   whatIfTime = 'now',
 ): string[] {
-  const { pod, node, nominatedNode, attempt, nodes, looked, feasible } = record;
+  const { pod, node, nominatedNode, attempt, nodes, looked: checkedCount, feasible } = record;
   const title =
     node === undefined
       ? styled(terminal, 'red', `${pod} ${isWhatIf ? 'would not fit on any node' : 'was not scheduled'}`)
@@ -108,7 +108,7 @@ export function formatDecision(
   const when = isWhatIf ? whatIfTime : `attempt ${attempt}, ${new Date(record.timeMs).toISOString()}`;
   const lines = [
     `${title} (${when}, profile ${record.profile}, ${record.tookMs.toFixed(2)} ms)`,
-    `${feasible} of ${looked} checked nodes were feasible; the cluster has ${nodes}`,
+    `${feasible} of ${checkedCount} checked nodes were feasible; the cluster has ${nodes}`,
   ];
   if (record.message !== '') lines.push(record.message);
   if (nominatedNode !== undefined) lines.push(`pods on ${nominatedNode} are deleted to make room for it`);

@@ -23,7 +23,7 @@ export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<str
 }
 
 /** Creates the link from a kubeconfig that kubelab wrote: one cluster, one user, embedded certificates. */
-export async function linkFromKubeconfig(
+export async function createLinkFromKubeconfig(
   host: CommandHost,
   path: string,
   port: number | undefined,

@@ -117,7 +117,7 @@ const webPorts = [80, 443, 3000, 8000, 8080, 8081, 8443];
  * Returns whether a port name suggests the server's native, non-HTTP protocol. True for `mongodb` and
  * `redis-sentinel`, false for `redis-stats` on port 80.
  */
-function namesProtocol(name: string, server: string, port: number): boolean {
+function isProtocolName(name: string, server: string, port: number): boolean {
   if (!name.startsWith(server) || webSuffix.test(name)) return false;
   return /^(db|ql|d|s|x)?(-(tcp|tls|port|\d+))?$/.test(name.slice(server.length)) || !webPorts.includes(port);
 }
@@ -134,7 +134,7 @@ function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }
     ([server, portNumber]) =>
       port === portNumber ||
       targetPort === portNumber ||
-      [name, String(targetPort)].some((text) => namesProtocol(text, server, port)),
+      [name, String(targetPort)].some((text) => isProtocolName(text, server, port)),
   );
   if (isNonHttp && !name.startsWith('http')) return 'tcp';
   return name.startsWith('https') || port === 443 || port === 8443 ? 'https' : 'http';

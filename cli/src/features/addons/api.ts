@@ -5,7 +5,7 @@ import type { Client } from '@kubelab/client';
 import { ignoreNotFound, withApiClient } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { ManifestError } from 'kubelab';
-import { kindOf } from 'kubelab/for-commands';
+import { resolveKind } from 'kubelab/for-commands';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -53,7 +53,7 @@ export async function withAddonLock(
 export async function fetchExisting(client: Client, objects: readonly KubeObject[]): Promise<KubeObject[]> {
   const fetchObject = async (object: KubeObject) => {
     const { namespace, name } = object.metadata;
-    return client.for(await kindOf(client, object)).get(namespace, name);
+    return client.for(await resolveKind(client, object)).get(namespace, name);
   };
   const liveObjects = await Promise.all(objects.map((object) => fetchObject(object).catch(ignoreNotFound)));
   return liveObjects.filter((object) => object !== undefined);
@@ -75,13 +75,13 @@ export async function pollUntil(
 ): Promise<boolean> {
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
-    const isLast = clock.monotonicMs() >= deadlineMs;
+    const isLastAttempt = clock.monotonicMs() >= deadlineMs;
     try {
       if (await condition()) return true;
     } catch (error) {
-      if (isLast || !(error instanceof ApiError) || error.code < 500) throw error;
+      if (isLastAttempt || !(error instanceof ApiError) || error.code < 500) throw error;
     }
-    if (isLast) return false;
+    if (isLastAttempt) return false;
     await timers.sleep(pollMs);
   }
 }

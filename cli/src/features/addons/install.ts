@@ -46,7 +46,7 @@ export function applyObjects(host: CommandHost, client: Client, objects: readonl
       throw new UsageError(`timed out waiting until ${description}; see 'kubelab status'`);
   };
   const sourced = objects.map((object) => ({ object, file: undefined }));
-  return applyAll({ client, until, makesServiceAccounts: false }, sourced);
+  return applyAll({ client, until, createsServiceAccounts: false }, sourced);
 }
 
 export async function untilReady(

@@ -3,7 +3,7 @@ import type { Client } from '@kubelab/client';
 import { findCustomKind } from '@kubelab/client';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
-import { kindOf } from 'kubelab/for-commands';
+import { resolveKind } from 'kubelab/for-commands';
 import type { CommandHost } from '../../host/command-host.js';
 import { fetchExisting, podsOf, pollUntil, withAddonLock } from './api.js';
 import type { AddonName } from './contract.js';
@@ -27,7 +27,7 @@ export async function removeAll(
   await withAddonLock(host, dataDirectory, async () => {
     for (const object of objects) {
       const options = { propagationPolicy: 'Background', preconditions: { uid: object.metadata.uid } };
-      const resource = client.for(await kindOf(client, object));
+      const resource = client.for(await resolveKind(client, object));
       // The precondition makes it safe to repeat a deletion whose response was lost.
       await pollUntil(host, timeoutMs, async () => {
         await resource.delete(object.metadata, options).catch(ignoreNotFound);

@@ -21,14 +21,14 @@ function nodeNumberOf(name: string): number | undefined {
  * should know.
  */
 export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: boolean): string[] {
-  const isMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
+  const isNodeMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
   const missingNodes = new Set<string>();
   const changedNodes = new Set<string>();
   editObjects<Node>(keys, 'core/nodes/', (node) => {
     const { name } = node.metadata;
     const nodeNumber = nodeNumberOf(name);
     if (nodeNumber === undefined) return undefined;
-    if (isMissing(name)) {
+    if (isNodeMissing(name)) {
       missingNodes.add(name);
       keys.delete(`/registry/coordination.k8s.io/leases/kube-node-lease/${name}`);
       return 'delete';
@@ -48,13 +48,13 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
   editObjects<Pod>(keys, 'core/pods/', (pod) => {
     const node = pod.spec?.nodeName ?? '';
     if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return undefined;
-    if (isMissing(node) && isTiedToNode(pod)) return 'delete';
-    if (isMissing(node)) delete pod.spec?.nodeName;
-    if (isMissing(node) || changedNodes.has(node)) resetStatus(pod);
+    if (isNodeMissing(node) && isTiedToNode(pod)) return 'delete';
+    if (isNodeMissing(node)) delete pod.spec?.nodeName;
+    if (isNodeMissing(node) || changedNodes.has(node)) resetStatus(pod);
     return undefined;
   });
-  const moves = adaptVolumes(keys, target, isMissing);
-  return [...[...missingNodes].map((name) => `no ${name}, so its pods are rescheduled`), ...moves];
+  const volumeNotes = adaptVolumes(keys, target, isNodeMissing);
+  return [...[...missingNodes].map((name) => `no ${name}, so its pods are rescheduled`), ...volumeNotes];
 }
 
 function isTiedToNode({ metadata }: Pod): boolean {
@@ -81,9 +81,9 @@ function resetStatus(pod: Pod): void {
 function adaptVolumes(
   keys: BackupKeys,
   target: RestoreTarget,
-  isMissing: (name: string) => boolean,
+  isNodeMissing: (name: string) => boolean,
 ): string[] {
-  const moves = new Map<string, number>();
+  const moveCounts = new Map<string, number>();
   // Prefers untainted nodes, because the volume's pod would stay Pending on a tainted one.
   const untainted = target.nodes.filter((name) => target.instanceSettings?.[name]?.taints === undefined);
   const candidates = untainted.length > 0 ? untainted : target.nodes;
@@ -93,8 +93,8 @@ function adaptVolumes(
       throw new UsageError(
         `the backup has a volume on ${name}, but this cluster has no node; add one with 'kubelab add node'`,
       );
-    const move = `of ${name} on ${newNode}`;
-    moves.set(move, (moves.get(move) ?? 0) + 1);
+    const moveText = `of ${name} on ${newNode}`;
+    moveCounts.set(moveText, (moveCounts.get(moveText) ?? 0) + 1);
     return newNode;
   };
   editObjects<PersistentVolume>(keys, 'core/persistentvolumes/', (volume) => {
@@ -104,9 +104,9 @@ function adaptVolumes(
     spec.hostPath.path = `${target.volumeDirectory}/${metadata.name}`;
     for (const requirement of nodeRequirements(volume))
       requirement.values = (requirement.values ?? []).map((name) =>
-        isMissing(name) ? replacementNode(name) : name,
+        isNodeMissing(name) ? replacementNode(name) : name,
       );
     return undefined;
   });
-  return [...moves].map(([move, count]) => `${counted(count, 'volume')} ${move}`);
+  return [...moveCounts].map(([moveText, count]) => `${counted(count, 'volume')} ${moveText}`);
 }

@@ -1,4 +1,4 @@
-import { type ConfigMap, minorInRecord, type Secret } from '@kubelab/api';
+import { type ConfigMap, kubernetesMinorInRecord, type Secret } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { NewerFormatError } from '@kubelab/world';
 import { adaptServices } from './adapt-addresses.js';
@@ -10,7 +10,7 @@ const rootCaName = 'kube-root-ca.crt';
 const leaderLeases = ['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'];
 
 export const storedMinorVersion = (keys: BackupKeys, name = 'the backup'): number =>
-  minorInRecord(name, keys.list('/kubelab/format')[0]?.value);
+  kubernetesMinorInRecord(name, keys.list('/kubelab/format')[0]?.value);
 
 export const isFromOtherCluster = (keys: BackupKeys, caPem: string): boolean =>
   listStoredObjects<ConfigMap>(keys, 'core/configmaps/').some((configMap) => containsOtherCa(configMap, caPem));

@@ -14,15 +14,15 @@ const hostnameLabel = 'kubernetes.io/hostname';
 export function archivePathOf(volume: PersistentVolume): string | undefined {
   const { name, annotations } = volume.metadata;
   const { csi } = volume.spec ?? {};
-  if (csi?.driver === diskDriver) return ifValid(`disks/${csi.volumeHandle}`);
+  if (csi?.driver === diskDriver) return validPathOrUndefined(`disks/${csi.volumeHandle}`);
   // Volumes created by older kubelab releases lack the annotation, so the path is checked too.
   const isInManagedFolder =
     annotations?.[inDefaultFolderAnnotation] === 'true' ||
     volume.spec?.hostPath?.path.endsWith(`/volumes/${name}`);
-  return isLocallyProvisioned(volume) && isInManagedFolder === true ? ifValid(`volumes/${name}`) : undefined;
+  return isLocallyProvisioned(volume) && isInManagedFolder === true ? validPathOrUndefined(`volumes/${name}`) : undefined;
 }
 
-const ifValid = (path: string) => (isVolumePath(path) ? path : undefined);
+const validPathOrUndefined = (path: string) => (isVolumePath(path) ? path : undefined);
 
 /** Returns a volume's node affinity requirements on the hostname label. */
 export function nodeRequirements({ spec }: PersistentVolume): { values?: string[] | undefined }[] {
@@ -32,7 +32,7 @@ export function nodeRequirements({ spec }: PersistentVolume): { values?: string[
 }
 
 /** Returns the node that has a volume's data, or undefined if the volume has no node affinity. */
-export const nodeOf = (volume: PersistentVolume): string | undefined =>
+export const volumeNodeOf = (volume: PersistentVolume): string | undefined =>
   nodeRequirements(volume)[0]?.values?.[0];
 
 /**

@@ -1,7 +1,7 @@
 import type { Versioned } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { interruptible, uninterrupted } from '../../host/signals.adapter.js';
+import { withInterruptSignal, uninterrupted } from '../../host/signals.adapter.js';
 import { storedMinorVersion } from './adapt.js';
 import { openFile } from './files.adapter.js';
 import { describeBackup, loadBackup, type PlanOptions, planRestore } from './plan.js';
@@ -20,11 +20,11 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
     const plan = planRestore(backup, options);
     for (const note of plan.notes) terminal.progress(`note: ${note}`);
     const driver = stoppedClusterDriver(host, options.cluster);
-    // On a signal, `interruptible` lets the restore roll back or finish, and `uninterrupted` delays the
+    // On a signal, `withInterruptSignal` lets the restore roll back or finish, and `uninterrupted` delays the
     // process exit until then.
     await uninterrupted(() =>
-      interruptible((interrupted) =>
-        runRestore(world, driver, plan, { progress: terminal.progress, interrupted }),
+      withInterruptSignal((interruptSignal) =>
+        runRestore(world, driver, plan, { progress: terminal.progress, interruptSignal }),
       ),
     );
     terminal.progress(`restored ${describeBackup(backup)}`);

@@ -6,7 +6,7 @@ import type { World } from '@kubelab/world';
 import { counted } from '../../host/words.js';
 import { adaptToTarget, requireKubelabKeys } from './adapt.js';
 import { type Archive, readArchive } from './archive.js';
-import { archivePathOf, nodeOf } from './claims.js';
+import { archivePathOf, volumeNodeOf } from './claims.js';
 import type { OpenFile } from './files.adapter.js';
 import type { RestorePlan } from './steps.js';
 import { listStoredObjects } from './stored-objects.js';
@@ -61,7 +61,7 @@ export function planRestore(
   const volumesByPath = new Map(allVolumes.map((volume) => [archivePathOf(volume) ?? '', volume]));
   const volumes = [...volumesByPath].flatMap(([path, volume]) => {
     const entries = withVolumes ? archive.volumes.get(path) : undefined;
-    const node = nodeOf(volume);
+    const node = volumeNodeOf(volume);
     return entries === undefined ? [] : [{ path, entries, node: target.nodes.find((name) => name === node) }];
   });
   if (volumes.length > 0 && target.nodes.length === 0)

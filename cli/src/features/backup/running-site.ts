@@ -4,7 +4,7 @@ import { fencedRole } from '@kubelab/etcd-raft/roles';
 import { volumeMethods } from '@kubelab/kubelet/backup';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { type ComponentStatus, connectSupervisor, type SupervisorClient } from '@kubelab/supervisor/control';
-import { namesIn } from '@kubelab/supervisor/reconfigure';
+import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { type RestoreAction, restoreMethod, restoreVersionMethod } from '@kubelab/supervisor/service';
 import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
@@ -12,7 +12,7 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { ComponentCaller, runAllToCompletion } from './calls.js';
 import type { RestoreDriver } from './steps.js';
-import { localMember } from './stopped-site.js';
+import { createLocalMember } from './stopped-site.js';
 import { storeMembers } from './target.js';
 import { type MinorVersions, recordVersionOnHost } from './version.js';
 
@@ -30,7 +30,7 @@ const isDown = ({ state }: ComponentStatus) => state === 'stopped' || state === 
 interface BackupInfo {
   /** Describes the backup in the title of the incident that records the restore. */
   readonly name: string;
-  readonly isOfThisVersion: boolean;
+  readonly isFromThisRelease: boolean;
   readonly minors: MinorVersions;
 }
 
@@ -43,7 +43,7 @@ export class RunningClusterDriver implements RestoreDriver {
   readonly #knownCluster: KnownCluster;
   readonly #caller: ComponentCaller;
   readonly #supervisor: SupervisorClient;
-  readonly #id: string;
+  readonly #restoreId: string;
   readonly #backup: BackupInfo;
   readonly #hasContainers: boolean;
   readonly #nodes: readonly string[];
@@ -57,23 +57,23 @@ export class RunningClusterDriver implements RestoreDriver {
     this.#knownCluster = knownCluster;
     this.#caller = new ComponentCaller(context, knownCluster);
     this.#supervisor = connectSupervisor(context, knownCluster.cluster, knownCluster.tls);
-    this.#id = host.world.random.id();
+    this.#restoreId = host.world.random.id();
     this.#backup = backup;
     this.#hasContainers = knownCluster.cluster.containers === true;
-    this.#nodes = namesIn(knownCluster.cluster, 'kubelet');
+    this.#nodes = instanceNames(knownCluster.cluster, 'kubelet');
   }
 
   async prepare(needsNodes: boolean): Promise<readonly string[]> {
     const { cluster } = this.#knownCluster;
     const staying = Object.keys(storeMembers(cluster));
     await this.#admitMembers(staying.filter((name) => cluster.own?.[name]?.phase !== undefined));
-    const members = await this.#statusOf(namesIn(cluster, 'etcd-raft'));
+    const members = await this.#statusOf(instanceNames(cluster, 'etcd-raft'));
     // With Docker Compose, skips a member that is being removed and is already down.
     this.#members = members
       .filter((member) => staying.includes(member.name) || !this.#hasContainers || !isDown(member))
       .map(({ name }) => name);
-    const needed = [...(this.#hasContainers ? this.#members : []), ...(needsNodes ? this.#nodes : [])];
-    const statuses = await this.#statusOf(needed);
+    const requiredComponents = [...(this.#hasContainers ? this.#members : []), ...(needsNodes ? this.#nodes : [])];
+    const statuses = await this.#statusOf(requiredComponents);
     const dockerHints = new Set(
       statuses.flatMap(({ state, needsDocker }) => (state === 'restarting' ? [] : (needsDocker ?? []))),
     );
@@ -85,12 +85,12 @@ export class RunningClusterDriver implements RestoreDriver {
       const names = statuses.filter((status) => status.state === state).map(({ name }) => name);
       await this.#controlComponents(action, names, { text: `${action}s ${names.join(', ')} for a restore` });
     }
-    await runAllToCompletion(needed, (name) => this.#waitForStatus(name, 'answer', () => true));
+    await runAllToCompletion(requiredComponents, (name) => this.#waitForStatus(name, 'answer', () => true));
     return this.#members;
   }
 
-  member(name: string): RestorableMember {
-    if (!this.#hasContainers) return localMember(this.#host, this.#knownCluster.cluster, name);
+  getMember(name: string): RestorableMember {
+    if (!this.#hasContainers) return createLocalMember(this.#host, this.#knownCluster.cluster, name);
     const caller = this.#caller;
     return {
       stage: async (id, snapshot) => void (await caller.upload(name, backupMethods.stage, { id }, snapshot)),
@@ -130,9 +130,9 @@ export class RunningClusterDriver implements RestoreDriver {
     // Restarts leader-elected components, which cache old state, such as a ReplicaSet's expected pods.
     const leaderElectedNames = working.filter(({ kind }) => descriptionOf(kind).usesLeaderElection).map(({ name }) => name);
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
-    const { isOfThisVersion, minors } = this.#backup;
+    const { isFromThisRelease, minors } = this.#backup;
     const restarted =
-      isOfThisVersion && minors.saved === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
+      isFromThisRelease && minors.saved === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
     this.#componentsToAwait = [...apiservers, ...leaderElectedNames, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
       this.#controlComponents('restart', restarted, {
@@ -190,7 +190,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async #changeVersion(minor: number): Promise<void> {
     const { cluster } = this.#knownCluster;
     const version = { minor, isStrict: false };
-    const apiservers = namesIn(cluster, 'apiserver').filter((name) => this.#componentsToAwait.includes(name));
+    const apiservers = instanceNames(cluster, 'apiserver').filter((name) => this.#componentsToAwait.includes(name));
     const startTimes = new Map<string, string | undefined>();
     await runAllToCompletion(apiservers, (name) =>
       this.#waitForStatus(name, 'answer', ({ startTime }) => {
@@ -224,7 +224,7 @@ export class RunningClusterDriver implements RestoreDriver {
     details: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },
   ): Promise<void> {
     if (names.length > 0)
-      await this.#caller.request('supervisor', restoreMethod, { id: this.#id, action, names, ...details });
+      await this.#caller.request('supervisor', restoreMethod, { id: this.#restoreId, action, names, ...details });
   }
 
   async #statusOf(names: readonly string[]): Promise<ComponentStatus[]> {

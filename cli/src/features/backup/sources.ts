@@ -4,7 +4,7 @@ import type { PersistentVolume } from '@kubelab/api';
 import { backupMethods, verifyTrailingHash } from '@kubelab/etcd-raft/backup';
 import { connectStore, prefixEnd, StoreError } from '@kubelab/store';
 import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
-import { namesIn } from '@kubelab/supervisor/reconfigure';
+import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
@@ -30,13 +30,13 @@ export function resolveBackupPath(host: CommandHost, file: string): string {
 
 /** Begins to read a snapshot from the leader, or from the member that the user has named. */
 export async function openSnapshot(source: BackupSource, requestedMember: string | undefined) {
-  const members = namesIn(source.knownCluster.cluster, 'etcd-raft');
+  const members = instanceNames(source.knownCluster.cluster, 'etcd-raft');
   if (requestedMember !== undefined && !members.includes(requestedMember))
     throw new UsageError(`unknown etcd member '${requestedMember}'; choose from: ${members.join(', ')}`, 2);
   const { clock, timers } = source.host.world;
   const deadlineAtMs = clock.monotonicMs() + leaderTimeoutMs;
   for (;;) {
-    const isLast = requestedMember !== undefined || clock.monotonicMs() > deadlineAtMs;
+    const isLastAttempt = requestedMember !== undefined || clock.monotonicMs() > deadlineAtMs;
     const statuses = await Promise.all(
       members.map(async (name) => ({
         name,
@@ -44,14 +44,14 @@ export async function openSnapshot(source: BackupSource, requestedMember: string
       })),
     );
     const member = requestedMember ?? statuses.find(({ role }) => role === 'leader')?.name;
-    if (member === undefined && isLast)
+    if (member === undefined && isLastAttempt)
       throw noQuorumError(statuses.find(({ role }) => role !== undefined)?.name);
     try {
       if (member !== undefined)
         return await downloadSnapshot(source.caller, member, requestedMember !== undefined);
     } catch (error) {
       // Retries, because the member may just have lost its leadership.
-      if (isLast || !(error instanceof CallFailed)) throw error;
+      if (isLastAttempt || !(error instanceof CallFailed)) throw error;
     }
     await timers.sleep(retryMs);
   }
@@ -114,7 +114,7 @@ export async function listVolumes(
 }
 
 export async function respondingNodes({ knownCluster, caller }: BackupSource): Promise<string[]> {
-  const nodes = namesIn(knownCluster.cluster, 'kubelet');
+  const nodes = instanceNames(knownCluster.cluster, 'kubelet');
   const responses = await Promise.all(nodes.map((node) => caller.query(node, 'debug.ready')));
   return nodes.filter((_, index) => responses[index] !== undefined);
 }

@@ -12,7 +12,7 @@ export interface RestoreDriver {
    * may have data.
    */
   prepare(needsNodes: boolean): Promise<readonly string[]>;
-  member(name: string): RestorableMember;
+  getMember(name: string): RestorableMember;
   /** Returns the volumes of that node, or of any node if `node` is undefined. */
   volumes(node: string | undefined): Omit<VolumeFolders, 'read'>;
   /** Returns the highest revision that a member reports, or 0. */
@@ -61,9 +61,9 @@ export function nextRevision(highestRevision: number, nowMs: number): number {
 
 export interface RestoreContext {
   progress(line: string): void;
-  readonly interrupted: AbortSignal;
+  readonly interruptSignal: AbortSignal;
   /** Aborts if this command loses the command lock. */
-  readonly lost?: AbortSignal | undefined;
+  readonly lostSignal?: AbortSignal | undefined;
 }
 
 /**
@@ -77,18 +77,18 @@ export async function runRestore(
   plan: RestorePlan,
   context: RestoreContext,
 ): Promise<void> {
-  const { progress, interrupted } = context;
+  const { progress, interruptSignal } = context;
   const id = random.uuid();
   const { keys, volumes } = plan;
   const members = await site.prepare(volumes.length > 0);
   await stage({ id, site, plan }, context);
-  interrupted.addEventListener('abort', () =>
+  interruptSignal.addEventListener('abort', () =>
     progress('the restore cannot be undone, so it continues; a second Ctrl-C leaves it unfinished'),
   );
   const highestRevision = Math.max(keys.revision, await site.revision());
   try {
     progress('stop the old etcd cluster');
-    await runAllToCompletion(members, (name) => site.member(name).fence(id));
+    await runAllToCompletion(members, (name) => site.getMember(name).fence(id));
     await site.halt({ killsPods: volumes.length > 0 });
     if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
     for (const { path, node } of volumes) await site.volumes(node).install(path);
@@ -96,7 +96,7 @@ export async function runRestore(
     progress(
       `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
     );
-    await runAllToCompletion(members, (name) => site.member(name).install(id, store));
+    await runAllToCompletion(members, (name) => site.getMember(name).install(id, store));
     for (const disk of plan.unrestoredDisks)
       await site
         .volumes(undefined)
@@ -113,41 +113,41 @@ export async function runRestore(
 
 async function stage(
   { id, site, plan }: { readonly id: string; readonly site: RestoreDriver; readonly plan: RestorePlan },
-  { progress, interrupted, lost }: RestoreContext,
+  { progress, interruptSignal, lostSignal }: RestoreContext,
 ): Promise<void> {
   // Ends the data early instead of failing the call, so that the receiver has stopped before the clean-up.
   async function* untilInterrupted(chunks: AsyncIterable<Uint8Array>) {
     for await (const chunk of chunks) {
-      if (interrupted.aborted || lost?.aborted) return;
+      if (interruptSignal.aborted || lostSignal?.aborted) return;
       yield chunk;
     }
   }
   const throwIfAborted = () => {
-    lost?.throwIfAborted();
-    interrupted.throwIfAborted();
+    lostSignal?.throwIfAborted();
+    interruptSignal.throwIfAborted();
   };
-  const members = Object.keys(plan.members).map((name) => site.member(name));
+  const members = Object.keys(plan.members).map((name) => site.getMember(name));
   try {
     progress(`copy the backup to the etcd members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
     await runAllToCompletion(members, (member) => member.stage(id, untilInterrupted(plan.keys.snapshot())));
-    let notOwned = 0;
+    let wrongOwnerCount = 0;
     for (const { path, node, entries } of plan.volumes) {
       throwIfAborted();
-      notOwned += await site.volumes(node).stage(path, untilInterrupted(entries()));
+      wrongOwnerCount += await site.volumes(node).stage(path, untilInterrupted(entries()));
     }
     throwIfAborted();
-    if (notOwned > 0)
+    if (wrongOwnerCount > 0)
       progress(
-        `warning: this cluster cannot restore file ownership, so the node's user owns ${counted(notOwned, 'file')}`,
+        `warning: this cluster cannot restore file ownership, so the node's user owns ${counted(wrongOwnerCount, 'file')}`,
       );
   } catch (error) {
     // Clean-up is best-effort. The next restore removes any leftovers.
     await Promise.allSettled(members.map((member) => member.unstage(id)));
     // If the lock was lost, staged volumes are not removed. They carry no restore ID, so they could belong to
     // the new lock holder.
-    if (lost?.aborted) throw withAdvice(lost.reason, 'Nothing was restored');
+    if (lostSignal?.aborted) throw withAdvice(lostSignal.reason, 'Nothing was restored');
     await Promise.allSettled(plan.volumes.map(({ path, node }) => site.volumes(node).unstage(path)));
-    if (interrupted.aborted) throw new UsageError('interrupted; nothing was restored', 130);
+    if (interruptSignal.aborted) throw new UsageError('interrupted; nothing was restored', 130);
     throw withAdvice(error, 'Nothing was restored');
   }
 }

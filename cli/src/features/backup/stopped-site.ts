@@ -1,7 +1,7 @@
 import { MemberFolder, type RestorableMember } from '@kubelab/etcd-raft/backup';
 import { stopAllPods } from '@kubelab/kubelet';
 import { type ClusterOptions, placementOf, writeCluster } from '@kubelab/supervisor/cluster';
-import { namesIn } from '@kubelab/supervisor/reconfigure';
+import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { withSettledMembers } from '@kubelab/supervisor/service';
 import type { CommandHost } from '../../host/command-host.js';
 import type { RestoreDriver } from './steps.js';
@@ -11,13 +11,13 @@ import { localVolumes, volumesInUserNamespace } from './volumes-inside.adapter.j
  * How long to wait for the lock on an etcd member's directory. After its supervisor is killed, a member takes
  * a moment to exit.
  */
-const memberExitMs = 10_000;
+const memberExitTimeoutMs = 10_000;
 
 /**
  * Returns the restore operations for an etcd member that runs as a local process. They modify its data
  * directory directly.
  */
-export function localMember(
+export function createLocalMember(
   host: CommandHost,
   { dataDirectory }: ClusterOptions,
   name: string,
@@ -30,7 +30,7 @@ export function localMember(
     unstage: (id) => folder.unstage(id),
     fence: (id) => folder.fence(id),
     install: async (id, store) => {
-      const lock = await world.disk.lock(directory, { holder: "'kubelab restore'", waitMs: memberExitMs });
+      const lock = await world.disk.lock(directory, { holder: "'kubelab restore'", waitMs: memberExitTimeoutMs });
       await folder.install(id, store).finally(() => lock.release());
     },
   };
@@ -49,8 +49,8 @@ export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions)
       ? volumesInUserNamespace(host, dataDirectory)
       : localVolumes(dataDirectory);
   return {
-    prepare: async () => namesIn(cluster, 'etcd-raft'),
-    member: (name) => localMember(host, cluster, name),
+    prepare: async () => instanceNames(cluster, 'etcd-raft'),
+    getMember: (name) => createLocalMember(host, cluster, name),
     volumes: () => volumes,
     revision: async () => 0,
     halt: async ({ killsPods }) => {
@@ -58,7 +58,7 @@ export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions)
       // If the supervisor was killed, pods may still be running, unless they ran in the cluster's private
       // Linux namespaces.
       if (!killsPods || placement !== 'machine') return;
-      for (const name of namesIn(cluster, 'kubelet'))
+      for (const name of instanceNames(cluster, 'kubelet'))
         await stopAllPods(world, { dataDirectory: `${dataDirectory}/${name}` });
     },
     resume: async () => undefined,

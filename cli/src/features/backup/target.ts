@@ -6,7 +6,7 @@ import {
   processDeployment,
   topologyOf,
 } from '@kubelab/supervisor/cluster';
-import { namesIn } from '@kubelab/supervisor/reconfigure';
+import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { type ClusterLayout, instancesOf, type Network } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
 
@@ -25,7 +25,7 @@ export interface RestoreTarget {
 }
 
 export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget {
-  const nodes = namesIn(cluster, 'kubelet');
+  const nodes = instanceNames(cluster, 'kubelet');
   const { own: instanceSettings } = cluster;
   if (cluster.containers === true)
     return { network: containerRanges, nodes, instanceSettings, caPem, volumeDirectory: '/data/volumes' };

@@ -3,7 +3,7 @@ import { type ClusterOptions, clusterPaths, readCluster, writeCluster } from '@k
 import { UsageError } from '@kubelab/terminal';
 import type { KubernetesVersion, World } from '@kubelab/world';
 import { copyOwnership } from '../../host/owner.adapter.js';
-import { machineCopyInContainer } from '../compose/docker-note.js';
+import { hostComposeMountPath } from '../compose/docker-note.js';
 import { versionVariable } from '../settings/version-choice.js';
 import { isFromOtherCluster, storedMinorVersion } from './adapt.js';
 import type { BackupKeys } from './stored-objects.js';
@@ -55,7 +55,7 @@ export async function recordVersionOnHost(
   { fromMachine, dataDirectory }: ClusterOptions,
   kubernetesVersion: KubernetesVersion,
 ): Promise<void> {
-  const hostCopy = await readCluster(world, fromMachine ? dataDirectory : machineCopyInContainer);
+  const hostCopy = await readCluster(world, fromMachine ? dataDirectory : hostComposeMountPath);
   if (hostCopy === undefined) return;
   await writeCluster(world, { ...hostCopy, kubernetesVersion });
   await copyOwnership(hostCopy.dataDirectory, [clusterPaths(hostCopy.dataDirectory).clusterFile]);

@@ -2,7 +2,7 @@ import { isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import { archivePathOf, nodeOf } from './claims.js';
+import { archivePathOf, volumeNodeOf } from './claims.js';
 import { BoundedLines } from './lines.js';
 
 export interface VolumeSource {
@@ -57,7 +57,7 @@ export class VolumeSaver {
 
   async *#readVolume(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
     const { nodes, respondingNodes, isFolderShared, read } = this.#source;
-    const [path, volumeNode, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
+    const [path, volumeNode, title] = [archivePathOf(volume), volumeNodeOf(volume), titleOf(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
     // A statically provisioned volume that no PVC has claimed holds no pod data, so skipping it loses
     // nothing.

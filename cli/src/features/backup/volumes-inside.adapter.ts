@@ -24,7 +24,7 @@ export function volumesInUserNamespace(
 ): Omit<VolumeFolders, 'read'> {
   const runStep = async (step: string, volume: string, entries?: AsyncIterable<Uint8Array>) => {
     const child = await spawnInNamespaces({
-      ids: await findIdMappings(),
+      idMappings: await findIdMappings(),
       command: [host.node, host.cliEntry, '--data', dataDirectory, 'restore-volumes', step, volume],
       env: host.childEnv,
       workingDirectory: host.root,

@@ -27,7 +27,7 @@ export function findCertificateDefect(
   const identity = identityOf(certificate.toString());
   if (identity.commonName !== commonName)
     return `pki/${name}.crt is for the user ${identity.commonName} instead of ${commonName}`;
-  const missingGroup = request.organizations.find((needed) => !identity.organizations.includes(needed));
+  const missingGroup = request.organizations.find((requiredGroup) => !identity.organizations.includes(requiredGroup));
   if (missingGroup !== undefined) return `pki/${name}.crt lacks the group ${missingGroup}`;
   if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;
   const key = tryParse(() => createPrivateKey(files.get(`${name}.key`) ?? ''));

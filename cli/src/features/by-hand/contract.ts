@@ -12,7 +12,7 @@ export interface ClusterFacts {
   /** All components that the cluster can have, in the order of their kinds. */
   readonly components: readonly ComponentFacts[];
   /** A defect of the CA or of the `admin` certificate, which prevents connecting to any component. */
-  readonly operatorDefect?: string | undefined;
+  readonly adminCertDefect?: string | undefined;
   /** Undefined if no apiserver responds. */
   readonly objects?: ObjectFacts | undefined;
 }

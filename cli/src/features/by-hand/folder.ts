@@ -67,7 +67,7 @@ export function logPaths({ dataDirectory }: ClusterOptions, name: string) {
 }
 
 /** Returns the lines of a file, or none if it does not exist. */
-export async function linesOf({ world }: CommandHost, path: string): Promise<string[]> {
+export async function readLines({ world }: CommandHost, path: string): Promise<string[]> {
   if (!(await world.disk.exists(path))) return [];
   const text = new TextDecoder().decode(await world.disk.readFile(path));
   return text.split('\n').filter((line) => line !== '');

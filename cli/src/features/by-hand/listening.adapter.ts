@@ -14,9 +14,9 @@ const connectTimeoutMs = 5_000;
 export function isListening(address: Address): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ ...address, timeout: connectTimeoutMs });
-    const resolveWith = (listens: boolean) => () => {
+    const resolveWith = (isInUse: boolean) => () => {
       socket.destroy();
-      resolve(listens);
+      resolve(isInUse);
     };
     socket.once('connect', resolveWith(true)).once('timeout', resolveWith(true)).on('error', resolveWith(false));
   });

@@ -9,7 +9,7 @@ import {
   certificateRequestsOf,
   clusterPaths,
   local,
-  operatorTls,
+  readOperatorTls,
   reachableAddress,
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
@@ -20,7 +20,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { findCertificateDefect } from './certificate-defect.js';
 import type { ComponentFacts, ClusterFacts, Reply } from './contract.js';
-import { linesOf, logPaths, requireByHand } from './folder.js';
+import { readLines, logPaths, requireByHand } from './folder.js';
 import { isListening } from './listening.adapter.js';
 import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
 import { findDependencyProblem, problemsOf } from './problems.js';
@@ -32,7 +32,7 @@ const responseTimeoutMs = 5_000;
 export const loadAdminTls = (
   { world }: CommandHost,
   { dataDirectory }: ClusterOptions,
-): Promise<TlsMaterial> => operatorTls(world, clusterPaths(dataDirectory).pki);
+): Promise<TlsMaterial> => readOperatorTls(world, clusterPaths(dataDirectory).pki);
 
 /**
  * Inspects files, processes and ports. Sends no requests, so the result has no component statuses and no API
@@ -45,7 +45,7 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
     const { name } = instance;
     const pid = processes.find((candidate) => candidate.name === name)?.pid;
     const isStatic = await host.world.disk.exists(manifestPath(cluster, name));
-    const errorLines = pid === undefined && !isStatic ? await linesOf(host, logPaths(cluster, name).errors) : [];
+    const errorLines = pid === undefined && !isStatic ? await readLines(host, logPaths(cluster, name).errors) : [];
     return {
       name,
       kind: instance.description.kind,
@@ -58,13 +58,13 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
       lastError: errorLines.find((line) => line.includes(name)) ?? errorLines.at(-1),
     };
   });
-  return { components: await Promise.all(components), operatorDefect: defects.get(adminName) };
+  return { components: await Promise.all(components), adminCertDefect: defects.get(adminName) };
 }
 
 /** Like observeMachine(), but also queries the running components and the API. */
-export async function observe(host: CommandHost, cluster: ClusterOptions): Promise<ClusterFacts> {
+export async function observeCluster(host: CommandHost, cluster: ClusterOptions): Promise<ClusterFacts> {
   const facts = await observeMachine(host, cluster);
-  if (facts.operatorDefect !== undefined) return facts;
+  if (facts.adminCertDefect !== undefined) return facts;
   const components = await Promise.all(
     facts.components.map(async (component) => {
       if (component.pid === undefined) return component;
@@ -85,7 +85,7 @@ export async function requireKind(
 ): Promise<ClusterOptions> {
   const cluster = await requireByHand(host, directory);
   const facts = await observeMachine(host, cluster);
-  const problem = facts.operatorDefect
+  const problem = facts.adminCertDefect
     ? problemsOf(facts)[0]
     : findDependencyProblem(facts, 'this command', [kind]);
   if (problem !== undefined) throw new UsageError(problem);

@@ -18,7 +18,7 @@ export function factsOf({ components }: ClusterFacts, name: string): ComponentFa
 
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
 export function problemsOf(facts: ClusterFacts): string[] {
-  if (facts.operatorDefect !== undefined) return [describeCertificateProblem(facts.operatorDefect)];
+  if (facts.adminCertDefect !== undefined) return [describeCertificateProblem(facts.adminCertDefect)];
   const { nextStep, skipped } = progressOf(facts);
   const isInNextStep = ({ name }: ComponentFacts) => nextStep?.command.split(' ').includes(name) === true;
   const addedComponents = facts.components.filter(({ isAdded }) => isAdded);
@@ -40,7 +40,7 @@ export function problemsOf(facts: ClusterFacts): string[] {
 /** Returns the reason why a component would not become ready if it were started now. */
 export function startProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
   const { name, kind, isAdded } = component;
-  const defect = facts.operatorDefect ?? component.certificateDefect;
+  const defect = facts.adminCertDefect ?? component.certificateDefect;
   if (defect !== undefined) return describeCertificateProblem(defect);
   if (component.takenPort !== undefined) return portProblem(component);
   if (kind === 'etcd-raft')
@@ -64,8 +64,8 @@ export function staticPodProblem(facts: ClusterFacts, selectedComponents: readon
     return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((candidate) => (selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
-  const obstacles = selectedComponents.map((component) => startProblem({ ...facts, components }, component));
-  return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
+  const problems = selectedComponents.map((component) => startProblem({ ...facts, components }, component));
+  return problems.find((problem) => problem !== undefined) ?? quorumProblem({ components });
 }
 
 /**
@@ -90,11 +90,11 @@ export function quorumProblem({ components }: ClusterFacts): string | undefined 
   const voters = components.filter(
     ({ kind, isAdded, isLearner }) => kind === 'etcd-raft' && isAdded && !isLearner,
   );
-  const needed = Math.floor(voters.length / 2) + 1;
+  const quorumSize = Math.floor(voters.length / 2) + 1;
   const runningCount = voters.filter(isRunning).length;
   const stoppedVoter = voters.find((voter) => !isRunning(voter));
-  if (stoppedVoter === undefined || runningCount >= needed) return undefined;
-  return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(stoppedVoter)}'`;
+  if (stoppedVoter === undefined || runningCount >= quorumSize) return undefined;
+  return `etcd has no quorum: it needs ${quorumSize} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(stoppedVoter)}'`;
 }
 
 const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);

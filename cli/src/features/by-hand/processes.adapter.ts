@@ -10,10 +10,10 @@ export interface ComponentProcess {
 }
 
 /** Errors from reading /proc/PID when the process has exited or belongs to another user. */
-const invisibleCodes = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ENOTDIR'];
+const unreadableProcessCodes = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ENOTDIR'];
 
-function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
-  if (invisibleCodes.includes(error.code ?? '')) return undefined;
+function ignoreUnreadable(error: NodeJS.ErrnoException): undefined {
+  if (unreadableProcessCodes.includes(error.code ?? '')) return undefined;
   throw error;
 }
 
@@ -23,12 +23,12 @@ function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
  * it manually.
  */
 export async function findComponentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
-  const directory = await realpath(dataDirectory).catch(ignoreInvisible);
-  const pids = ((await readdir('/proc').catch(ignoreInvisible)) ?? []).filter((name) => /^\d+$/.test(name));
+  const directory = await realpath(dataDirectory).catch(ignoreUnreadable);
+  const pids = ((await readdir('/proc').catch(ignoreUnreadable)) ?? []).filter((name) => /^\d+$/.test(name));
   const processes: ComponentProcess[] = [];
   // Reads the processes sequentially, because a machine may have more processes than the limit of open files.
   for (const pid of pids) {
-    const component = await identifyProcess(Number(pid), directory).catch(ignoreInvisible);
+    const component = await identifyProcess(Number(pid), directory).catch(ignoreUnreadable);
     if (component !== undefined) processes.push(component);
   }
   return processes;

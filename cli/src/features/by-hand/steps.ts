@@ -95,13 +95,13 @@ export function progressOf(facts: ClusterFacts): {
   readonly skipped: PendingStep[];
 } {
   const commands = steps.map(({ nextCommand }) => nextCommand(facts));
-  const lastDone = commands.lastIndexOf(undefined) + 1;
+  const lastDoneNumber = commands.lastIndexOf(undefined) + 1;
   const pending = steps.flatMap((step, index) => {
     const command = commands[index];
     return command === undefined ? [] : [{ ...step, number: index + 1, command }];
   });
   return {
-    nextStep: pending.find(({ number }) => number > lastDone),
-    skipped: pending.filter(({ number, without }) => number < lastDone && without !== undefined),
+    nextStep: pending.find(({ number }) => number > lastDoneNumber),
+    skipped: pending.filter(({ number, without }) => number < lastDoneNumber && without !== undefined),
   };
 }

@@ -6,7 +6,7 @@ import { type ComponentProcess, findComponentProcesses } from './processes.adapt
 /** The time that a component has to exit before it gets SIGKILL. */
 export const stopGraceMs = 4_000;
 /** A process that is still there this long after SIGKILL hangs in the kernel. */
-const killedMsMax = 10_000;
+const killTimeoutMs = 10_000;
 const pollMs = 20;
 
 /**
@@ -48,6 +48,6 @@ export async function terminateProcess(
   };
   if (graceMs > 0 && (await processes.signal(reference, 'SIGTERM')) && (await exitsWithin(graceMs))) return;
   await processes.signal(reference, 'SIGKILL');
-  if (!(await exitsWithin(killedMsMax)))
+  if (!(await exitsWithin(killTimeoutMs)))
     throw new UsageError(`${name} (pid ${pid}) did not exit after SIGKILL`);
 }

@@ -1,4 +1,4 @@
-import type { Finding, Judgement, Recorder } from '@kubelab/checker';
+import type { Finding, HistoryCheckResult, Recorder } from '@kubelab/checker';
 import { counted } from '../../host/words.js';
 import type { FaultKind } from './plan.js';
 
@@ -53,7 +53,7 @@ export interface CheckReport {
 
 export function reportOf(results: {
   readonly recorder: Recorder;
-  readonly judgement: Judgement;
+  readonly judgement: HistoryCheckResult;
   readonly seed: number;
   readonly startedAtMs: number;
   readonly durationMs: number;
@@ -91,7 +91,7 @@ export function reportOf(results: {
       configurations,
     },
     faults,
-    longestUnavailability: longestSilence(
+    longestUnavailability: findLongestOutage(
       recorder.revisions.map((entry) => entry.returnedAtMs - startedAtMs),
       durationMs,
       faults,
@@ -107,34 +107,34 @@ export function reportOf(results: {
 }
 
 /** Returns the longest time in which no client completed a linearizable operation. */
-export function longestSilence(
+export function findLongestOutage(
   responseTimesMs: readonly number[],
   endMs: number,
   faults: readonly InjectedFault[],
 ): CheckReport['longestUnavailability'] {
-  let longest = { ms: 0, atMs: 0 };
+  let longestGap = { ms: 0, atMs: 0 };
   let previousMs = 0;
   for (const atMs of [...responseTimesMs.filter((ms) => ms <= endMs).sort((a, b) => a - b), endMs]) {
-    if (atMs - previousMs > longest.ms) longest = { ms: atMs - previousMs, atMs: previousMs };
+    if (atMs - previousMs > longestGap.ms) longestGap = { ms: atMs - previousMs, atMs: previousMs };
     previousMs = atMs;
   }
   const fault = faults.find(
-    (candidate) => candidate.atMs <= longest.atMs + longest.ms && candidate.untilMs >= longest.atMs,
+    (candidate) => candidate.atMs <= longestGap.atMs + longestGap.ms && candidate.untilMs >= longestGap.atMs,
   );
-  return { ms: round(longest.ms), atMs: round(longest.atMs), during: fault?.what ?? 'no fault' };
+  return { ms: round(longestGap.ms), atMs: round(longestGap.atMs), during: fault?.what ?? 'no fault' };
 }
 
 export function formatCheckReport(report: CheckReport): string[] {
   const { operations, latencyMs, checked, faults, longestUnavailability: unavailability } = report;
   const countFaults = (kind: InjectedFault['kind']) => faults.filter((fault) => fault.kind === kind).length;
-  const kinds = (['kill', 'pause', 'partition'] as const)
+  const faultCounts = (['kill', 'pause', 'partition'] as const)
     .filter((kind) => countFaults(kind) > 0)
     .map((kind) => counted(countFaults(kind), kind));
   const formatNumber = (value: number) => value.toLocaleString('en-US');
   return [
     `operations    ${formatNumber(operations.answered)} completed, ${formatNumber(operations.unknownFate)} with unknown outcome, ${formatNumber(operations.refused)} refused; ${formatNumber(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,
     `latency       p50 ${latencyMs.p50} ms, p99 ${latencyMs.p99} ms, max ${latencyMs.max} ms`,
-    `faults        ${kinds.length === 0 ? 'none' : kinds.join(', ')}`,
+    `faults        ${faultCounts.length === 0 ? 'none' : faultCounts.join(', ')}`,
     `unavailable   ${(unavailability.ms / 1000).toFixed(2)} s at most without any response (${unavailability.during})`,
     `checked       ${formatNumber(checked.register)} register, ${formatNumber(checked.set)} set, ${formatNumber(checked.txn)} transaction operations; ${formatNumber(checked.reads)} reads against the history; ` +
       `${checked.leases} leases; ${formatNumber(checked.watchEvents)} events from ${checked.watches} watches; ${formatNumber(checked.configurations)} search states`,

@@ -18,10 +18,10 @@ export interface PlannedFault {
 
 /** The time without faults at the beginning and at the end of the check. */
 const quietMs = 2_000;
-const pauseBetweenMs = { least: 1_000, spread: 2_000 };
-const faultDurationMs = { least: 500, spread: 2_500 };
+const pauseBetweenMs = { min: 1_000, spread: 2_000 };
+const faultDurationMs = { min: 500, spread: 2_500 };
 /** The share of faults that hit the leader. Faults of the other members hardly affect clients. */
-const leaderRate = 0.5;
+const leaderProbability = 0.5;
 
 /**
  * Plans random faults that never overlap, so a majority is always healthy and etcd must respond again after
@@ -40,12 +40,12 @@ export function planFaults(
   for (let atMs = quietMs; kinds.length > 0; ) {
     const kind = kinds[random.int(kinds.length)];
     const member = members[random.int(members.length)];
-    const target = random.next() < leaderRate ? 'leader' : member;
-    const activeMs = faultDurationMs.least + random.next() * faultDurationMs.spread;
+    const target = random.next() < leaderProbability ? 'leader' : member;
+    const activeMs = faultDurationMs.min + random.next() * faultDurationMs.spread;
     const direction = (['both', 'both', 'in', 'out'] as const)[random.int(4)] ?? 'both';
     if (kind === undefined || target === undefined || atMs + activeMs + quietMs > durationMs) break;
     faults.push({ atMs, kind, target, activeMs, direction });
-    atMs += activeMs + pauseBetweenMs.least + random.next() * pauseBetweenMs.spread;
+    atMs += activeMs + pauseBetweenMs.min + random.next() * pauseBetweenMs.spread;
   }
   return faults;
 }

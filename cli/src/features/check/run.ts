@@ -1,6 +1,6 @@
 import { startTemporaryEngine, type TemporaryEngine } from '@kubelab/chaos-engine/temporary-engine';
 import {
-  judge,
+  checkHistory,
   Recorder,
   runClient,
   runLeaseClient,
@@ -73,7 +73,7 @@ export class ConsistencyCheck {
   readonly #recorder = new Recorder();
   readonly #stores: Store[] = [];
   readonly #prefix: string;
-  readonly #injected: InjectedFault[] = [];
+  readonly #injectedFaults: InjectedFault[] = [];
   readonly #startedAtMs: number;
 
   constructor(dependencies: CheckDependencies) {
@@ -102,11 +102,11 @@ export class ConsistencyCheck {
       supervisor: supervisorAddress,
       tls,
     });
-    let notMended: string[] = [];
+    let healCommands: string[] = [];
     try {
       await this.#injectFaults(engine);
     } finally {
-      notMended = await engine.close();
+      healCommands = await engine.close();
     }
     const durationMs = this.#elapsedMs();
     this.#progress('all faults are healed; waiting for the clients to finish');
@@ -117,14 +117,14 @@ export class ConsistencyCheck {
     await Promise.race([Promise.all(watchers), this.#world.timers.sleep(settleMs)]);
     await this.#cleanUp();
     this.#progress(`checking ${this.#recorder.revisions.length} responses`);
-    const disturbedAtMs = this.#injected.flatMap((fault) => [
+    const disturbedAtMs = this.#injectedFaults.flatMap((fault) => [
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
-    const leaseBounds = { lateMs: leaseLateMs, earlyToleranceMs: leaseEarlyMs, disturbedAtMs };
-    const judgement = judge(this.#recorder, leaseBounds);
+    const leaseBounds = { lateToleranceMs: leaseLateMs, earlyToleranceMs: leaseEarlyMs, disturbedAtMs };
+    const judgement = checkHistory(this.#recorder, leaseBounds);
     const picture = await this.#writeDiagram(judgement.finding?.page);
-    const faults = this.#injected;
+    const faults = this.#injectedFaults;
     return reportOf({
       recorder: this.#recorder,
       judgement,
@@ -133,7 +133,7 @@ export class ConsistencyCheck {
       durationMs,
       faults,
       picture,
-      notMended,
+      notMended: healCommands,
     });
   }
 
@@ -175,7 +175,7 @@ export class ConsistencyCheck {
       if (!(error instanceof WireError)) throw error;
       this.#progress(`${what} failed: ${error.message}`);
     }
-    this.#injected.push({ atMs, untilMs: this.#elapsedMs(), what, kind });
+    this.#injectedFaults.push({ atMs, untilMs: this.#elapsedMs(), what, kind });
   }
 
   async #waitUntil(atMs: number): Promise<void> {
@@ -197,9 +197,9 @@ export class ConsistencyCheck {
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix: this.#prefix, thinkMsMax: 6, registers: 4 };
     const dependencies = { world: this.#world, recorder, workload, stop: () => stop.aborted };
-    const startClient = (name: string, only?: ComponentSpec) =>
-      runClient({ ...dependencies, name, store: this.#connectStore(name, only) });
-    const lease = (name: string) =>
+    const startClient = (name: string, pinnedMember?: ComponentSpec) =>
+      runClient({ ...dependencies, name, store: this.#connectStore(name, pinnedMember) });
+    const startLeaseClient = (name: string) =>
       runLeaseClient({
         ...dependencies,
         name,
@@ -213,7 +213,7 @@ export class ConsistencyCheck {
       // Each of these clients is pinned to one member, so that a partitioned leader and its successor get
       // requests at the same time.
       ...members.map((member) => startClient(`client-of-${member.name}`, member)),
-      ...Array.from({ length: leaseClientCount }, (_, index) => lease(`lease-client-${index}`)),
+      ...Array.from({ length: leaseClientCount }, (_, index) => startLeaseClient(`lease-client-${index}`)),
     ];
   }
 
@@ -231,11 +231,11 @@ export class ConsistencyCheck {
       startRevision: header.revision + 1,
       stop,
     };
-    const watcher = (name: string, overrides: { watched?: string; leaveAfterMsMax?: number }) =>
+    const watcher = (name: string, overrides: { watched?: string; disconnectAfterMsMax?: number }) =>
       runWatcher({ ...dependencies, watched: this.#prefix, ...overrides, name, store: this.#connectStore(name) });
     return [
       watcher('watcher-0', {}),
-      watcher('watcher-1', { leaveAfterMsMax: 2_000 }),
+      watcher('watcher-1', { disconnectAfterMsMax: 2_000 }),
       watcher('watcher-2', { watched: `${this.#prefix}register/` }),
     ];
   }
@@ -264,11 +264,11 @@ export class ConsistencyCheck {
     const laggingWatches = () => this.#recorder.watches.filter((watch) => watch.completeRevision < (revision ?? 0));
     // A watch that a compaction ended is not late: its watcher continues with a new watch.
     while (laggingWatches().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
-    const late = laggingWatches().filter((watch) => watch.compactRevision === undefined);
-    if (late.length > 0)
+    const lateWatches = laggingWatches().filter((watch) => watch.compactRevision === undefined);
+    if (lateWatches.length > 0)
       this.#recorder.recordViolation(
         'watch',
-        `${late[0]?.options.name} did not reach revision ${revision} within ${settleMs / 1000} s`,
+        `${lateWatches[0]?.options.name} did not reach revision ${revision} within ${settleMs / 1000} s`,
       );
   }
 
@@ -300,9 +300,9 @@ export class ConsistencyCheck {
     return request.picture;
   }
 
-  #connectStore(name: string, only?: ComponentSpec): Store {
+  #connectStore(name: string, pinnedMember?: ComponentSpec): Store {
     const { host, members, tls } = this.#dependencies;
-    const addresses = (only === undefined ? members : [only]).map((member) => member.listen);
+    const addresses = (pinnedMember === undefined ? members : [pinnedMember]).map((member) => member.listen);
     const store = connectStore(host.wireContext(`kubelab-check-${name}`), { addresses, tls });
     this.#stores.push(store);
     return store;

@@ -68,22 +68,22 @@ export class CheckoutFiles {
    * A COMPOSE_FILE set in the user's shell overrides .env. If it lacks the topology file, returns the
    * corrected value; otherwise undefined.
    */
-  async neededInShell(): Promise<string | undefined> {
+  async requiredComposeFileValue(): Promise<string | undefined> {
     const composeFiles = this.#shellComposeFiles();
     if (composeFiles === '') return undefined;
     const separator = await this.#separator();
     // Takes the checkout's path from the first compose file, which has to be in the checkout because it uses
     // relative paths.
     const folder = /^.*[/\\]/.exec(composeFiles.split(separator)[0] ?? '')?.[0] ?? '';
-    const needed = withTopologyFile(composeFiles, separator, `${folder}${this.#topologyFile}`);
-    return needed === composeFiles ? undefined : needed;
+    const requiredValue = withTopologyFile(composeFiles, separator, `${folder}${this.#topologyFile}`);
+    return requiredValue === composeFiles ? undefined : requiredValue;
   }
 
   /** Returns what the user has to do so that plain `docker compose` knows the topology, if anything. */
   async composeFileHint(): Promise<string | undefined> {
-    const needed = await this.neededInShell();
-    if (needed === undefined) return undefined;
-    return `COMPOSE_FILE is set in your shell; update it for 'docker compose': COMPOSE_FILE=${shellQuote(needed)}`;
+    const requiredValue = await this.requiredComposeFileValue();
+    if (requiredValue === undefined) return undefined;
+    return `COMPOSE_FILE is set in your shell; update it for 'docker compose': COMPOSE_FILE=${shellQuote(requiredValue)}`;
   }
 
   #shellComposeFiles(): string {

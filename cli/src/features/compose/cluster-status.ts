@@ -45,8 +45,8 @@ export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownC
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
     const statuses = await queryContainersDirectly(host, knownCluster);
-    const mayRun = statuses.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
-    if (!mayRun) throw new UsageError(containersDownAdvice);
+    const isAnyAlive = statuses.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
+    if (!isAnyAlive) throw new UsageError(containersDownAdvice);
     host.terminal.progress(`warning: ${supervisorIsDown}`);
     return { ready: statuses.every(({ ready }) => ready), api: apiUrl(cluster), components: statuses };
   } finally {
@@ -56,11 +56,11 @@ export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownC
 
 /** Throws NoSupervisor if the supervisor is down or does not respond to a quick probe. */
 async function requireSupervisor(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
-  const message = { head: { name: 'supervisor' }, payload: noBytes };
+  const probeRequest = { head: { name: 'supervisor' }, payload: noBytes };
   const result = await withQueries(host.wireContext('kubelab'), knownCluster, (queries) =>
-    queries.one(
+    queries.query(
       queries.supervisor,
-      (client, callOptions) => client.request(supervisorMethods.isDown, message, callOptions),
+      (client, callOptions) => client.request(supervisorMethods.isDown, probeRequest, callOptions),
       { timeoutMs: supervisorTimeoutMs },
     ),
   );

@@ -79,10 +79,10 @@ function instancesSharingNetwork(node: number): Instance[] {
 
 function buildComponentService(layout: ClusterLayout, instance: Instance): ComposeService {
   const { name, index, description } = instance;
-  const { keepsData, capabilities, variables } = description.container;
-  const machine = machineOf(instance);
+  const { hasDataVolume, capabilities, variables } = description.container;
+  const machineNumber = machineOf(instance);
   const program = layout.topology.own?.[name]?.program;
-  const volumes = [`pki-${name}:/pki:ro`, ...(keepsData ? [`${name}:/data`] : [])];
+  const volumes = [`pki-${name}:/pki:ro`, ...(hasDataVolume ? [`${name}:/data`] : [])];
   if (program !== undefined) volumes.push(`./${program.path}:${mountedPathOf(program)}:ro`);
   volumes.push(`${nodesVolume}:ro`);
   const flags = flagsOf(layout, instance).map(([flag, value]) =>
@@ -100,9 +100,9 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
       cap_add: capabilities,
       ...(program === undefined ? {} : { security_opt: hostMountSecurityOptions }),
       ...(variables === undefined ? {} : { environment: buildEnvironment(variables) }),
-      ...(machine === undefined
+      ...(machineNumber === undefined
         ? networkFields(layout.topology, name, fixedIp(netExpression, instance), [instance])
-        : fieldsOnMachine(machine, instance, volumes)),
+        : fieldsOnMachine(machineNumber, instance, volumes)),
       // Components wait for their dependencies at runtime instead of listing them here. Otherwise `docker
       // compose start NAME` would also start containers that the user stopped on purpose.
       depends_on: { 'set-up': '*completed' },

@@ -52,10 +52,10 @@ export const nodeSettings = {
 } satisfies Partial<Settings>;
 
 /**
- * Returns a node's machine-N service. `network` contains the Compose fields for its IP address and published
+ * Returns a node's machine-N service. `networkFields` contains the Compose fields for its IP address and published
  * ports.
  */
-export function machineService(nodeNumber: number, network: ComposeService['fields']): ComposeService {
+export function machineService(nodeNumber: number, networkFields: ComposeService['fields']): ComposeService {
   return {
     name: machineName(nodeNumber),
     comment: [
@@ -78,7 +78,7 @@ export function machineService(nodeNumber: number, network: ComposeService['fiel
       },
       // Defines host.docker.internal on Linux. Docker Desktop provides it anyway.
       extra_hosts: ['host.docker.internal:host-gateway'],
-      ...network,
+      ...networkFields,
     },
   };
 }
@@ -88,9 +88,9 @@ export function machineService(nodeNumber: number, network: ComposeService['fiel
  * existing mounts.
  */
 export function fieldsOnMachine(nodeNumber: number, { name, description }: Instance, volumes: readonly string[]) {
-  const onMachine = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
+  const machineWrapper = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
   const shared = {
-    entrypoint: [...onMachine, ...admissionEntrypoint(name)],
+    entrypoint: [...machineWrapper, ...admissionEntrypoint(name)],
     volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     // Compose derives a dependency with `restart: true` from this, so `docker compose restart` waits for the
     // machine. An entry in `depends_on` would replace it, and Compose 1.29 rejects `restart` there.
@@ -107,7 +107,7 @@ export function fieldsOnMachine(nodeNumber: number, { name, description }: Insta
   return {
     ...shared,
     entrypoint: [
-      ...onMachine,
+      ...machineWrapper,
       `${scriptsFolder}/kubelet.sh`,
       `${nodesFolder}/${runtimeFileName}`,
       ...admissionEntrypoint(name),

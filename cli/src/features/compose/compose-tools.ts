@@ -27,7 +27,7 @@ import {
 import type { ComposeService } from './yaml-text.js';
 
 /** The host directory to which the kubeconfig is written. Containers mount it at /out. */
-export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
+export const hostDataExpression = `\${KUBELAB_DATA:-./.kubelab}`;
 
 /**
  * The capabilities that root in a container needs to access the host user's files, and to chown new files to
@@ -75,7 +75,7 @@ function setUpService(topology: Topology, variables: Variables): ComposeService 
         `--port-prefix=\${KUBELAB_PORT_PREFIX:-}`,
         ...configurablePortFlags(topology),
         '--kubeconfig=/out/kubeconfig',
-        `--folder=${outExpression}`,
+        `--folder=${hostDataExpression}`,
         '--identities=/identities',
         '--owner-of=/owner',
         `--runtime=${runtimeExpression}`,
@@ -86,7 +86,7 @@ function setUpService(topology: Topology, variables: Variables): ComposeService 
         'state:/state',
         'pki:/state/pki',
         nodesVolume,
-        `${outExpression}:/out`,
+        `${hostDataExpression}:/out`,
         './docker-compose.yml:/owner:ro',
         ...[...identityFiles(topology).keys()].map(identityVolume),
       ],
@@ -148,7 +148,7 @@ function buildCliServices(variables: Variables): ComposeService[] {
     [imageStoreVariable]: imageStore,
     ...variables,
   };
-  const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', imagesVolume, `${outExpression}:/out`];
+  const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', imagesVolume, `${hostDataExpression}:/out`];
   return [
     {
       name: 'kubelab',

@@ -14,7 +14,7 @@ export interface PendingDockerWork {
 export const noPendingWork: PendingDockerWork = { start: [], remove: [] };
 
 /** The mount point of the host's `.kubelab/compose` directory in the CLI's container. */
-export const machineCopyInContainer = '/out/compose';
+export const hostComposeMountPath = '/out/compose';
 
 export const pendingWorkPath = (hostFolder: string): string => `${hostFolder}/unfinished.json`;
 
@@ -23,7 +23,7 @@ export async function hasPendingWork(
   { containers, fromMachine, dataDirectory }: ClusterOptions,
 ): Promise<boolean> {
   return (
-    containers === true && disk.exists(pendingWorkPath(fromMachine ? dataDirectory : machineCopyInContainer))
+    containers === true && disk.exists(pendingWorkPath(fromMachine ? dataDirectory : hostComposeMountPath))
   );
 }
 

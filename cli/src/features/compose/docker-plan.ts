@@ -1,21 +1,21 @@
 // Computes the Docker commands that apply a `kubelab add` or `remove` to a Compose cluster.
 
 import { machineName, supervisorContainer } from '@kubelab/supervisor/cluster';
-import type { Instances } from '@kubelab/supervisor/containers';
-import { parseInstanceName, machineOf, namesOnNode } from '@kubelab/topology';
+import type { InstanceOptions } from '@kubelab/supervisor/containers';
+import { parseInstanceName, machineOf, instanceNamesOnNode } from '@kubelab/topology';
 import type { PendingDockerWork } from './docker-note.js';
 
 /**
- * Extends the pending work: services that are only in `now` must be started, and services that are only in
+ * Extends the pending work: services that are only in `newServices` must be started, and services that are only in
  * `oldServices` must be removed.
  */
 export function withDifference(
   pending: PendingDockerWork,
-  { oldServices, now }: { readonly oldServices: readonly string[]; readonly now: readonly string[] },
+  { oldServices, newServices }: { readonly oldServices: readonly string[]; readonly newServices: readonly string[] },
 ): PendingDockerWork {
   return {
-    start: now.filter((name) => pending.start.includes(name) || !oldServices.includes(name)),
-    remove: [...new Set([...pending.remove, ...oldServices])].filter((name) => !now.includes(name)),
+    start: newServices.filter((name) => pending.start.includes(name) || !oldServices.includes(name)),
+    remove: [...new Set([...pending.remove, ...oldServices])].filter((name) => !newServices.includes(name)),
   };
 }
 
@@ -23,21 +23,21 @@ export function withDifference(
  * Returns the services that must be started for the instances being added, including their node's machine
  * container.
  */
-export function joiningServices({ own: instanceSettings = {} }: Instances): string[] {
+export function joiningServices({ own: instanceSettings = {} }: InstanceOptions): string[] {
   return Object.entries(instanceSettings).flatMap(([name, { phase }]) => {
     const instance = parseInstanceName(name);
     if (instance === undefined || phase === undefined || phase === 'leaving') return [];
     const machine = machineOf(instance);
     if (machine === undefined) return [name];
-    return [machineName(machine), ...(instance.description.perNode ? namesOnNode(machine) : [name])];
+    return [machineName(machine), ...(instance.description.perNode ? instanceNamesOnNode(machine) : [name])];
   });
 }
 
 /** Whether a service is being removed, by itself or with its node. */
-export function isLeaving({ own: instanceSettings = {} }: Instances, service: string): boolean {
+export function isLeaving({ own: instanceSettings = {} }: InstanceOptions, service: string): boolean {
   const instance = parseInstanceName(service);
   const node = instance === undefined ? Number(service.split('-').at(-1)) : machineOf(instance);
-  return [service, ...(node === undefined ? [] : namesOnNode(node))].some(
+  return [service, ...(node === undefined ? [] : instanceNamesOnNode(node))].some(
     (name) => instanceSettings[name]?.phase === 'leaving',
   );
 }
@@ -48,7 +48,7 @@ export function isLeaving({ own: instanceSettings = {} }: Instances, service: st
  * same name empties its volume.
  */
 export function dockerCommands({ start, remove }: PendingDockerWork, project: string | undefined): string[] {
-  const statefulServices = remove.filter((name) => parseInstanceName(name)?.description.container.keepsData);
+  const statefulServices = remove.filter((name) => parseInstanceName(name)?.description.container.hasDataVolume);
   const volumes = project === undefined ? [] : statefulServices.map((name) => `${project}_${name}`);
   // Includes the supervisor, which Compose must recreate to mount a new instance's certificate volume.
   const starting = start.length === 0 ? [] : [...new Set([supervisorContainer.host, ...start])];

@@ -12,7 +12,7 @@ interface ConfigOptions {
 
 /** Returns the text of a prometheus.yml. */
 export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string {
-  const identity = {
+  const tlsConfig = {
     ca_file: `${pki}/ca.crt`,
     cert_file: `${pki}/prometheus.crt`,
     key_file: `${pki}/prometheus.key`,
@@ -22,7 +22,7 @@ export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string 
     scrape_configs: Object.entries(jobs).map(([name, targets]) => ({
       job_name: name,
       scheme: 'https',
-      tls_config: identity,
+      tls_config: tlsConfig,
       ...targets,
     })),
   };

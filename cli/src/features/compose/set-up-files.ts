@@ -87,11 +87,11 @@ export async function writeHostFiles(
     fromMachine: true,
     startedAtMs: world.clock.nowMs(),
   });
-  const kubeconfigs = [
+  const kubeconfigPaths = [
     paths.kubeconfig,
     ...((await hasRunningProcessCluster(world, folder)) ? [] : [kubeconfigPath]),
   ];
-  for (const path of kubeconfigs)
+  for (const path of kubeconfigPaths)
     if (!(await hasSameCredentials(world, path, kubeconfigText)))
       await world.disk.writeFileAtomic(path, kubeconfigText, { mode: 0o600 });
   return [
@@ -100,7 +100,7 @@ export async function writeHostFiles(
     paths.clusterFile,
     paths.pki,
     ...keyFiles.map((key) => `${paths.pki}/${key}`),
-    ...kubeconfigs,
+    ...kubeconfigPaths,
   ];
 }
 

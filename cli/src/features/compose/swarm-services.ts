@@ -54,16 +54,16 @@ export const secretName = (file: string): string => `kubelab-${file}`;
 
 /** Returns the component whose volume is the container's /data. */
 export function volumeOwner({ name, components }: SwarmContainer): Instance | undefined {
-  const [owner, secondOwner] = components.filter(({ description }) => description.container.keepsData);
+  const [owner, secondOwner] = components.filter(({ description }) => description.container.hasDataVolume);
   if (secondOwner !== undefined) throw new Error(`${owner?.name} and ${secondOwner.name} cannot share /data of ${name}`);
   return owner;
 }
 
 function serviceOf(layout: ClusterLayout, container: SwarmContainer): ComposeService {
   const { name, machine, components } = container;
-  const [main] = components;
+  const [mainComponent] = components;
   const command = components.flatMap((instance) => ['--', ...commandOf(layout, instance)]).slice(1);
-  const needsScript =
+  const needsRunScript =
     components.length > 1 ||
     command.some((argument) => argument.includes(ipPlaceholder) || argument.endsWith(versionPath));
   const capabilities = components.flatMap(({ description }) => description.container.capabilities ?? []);
@@ -73,13 +73,13 @@ function serviceOf(layout: ClusterLayout, container: SwarmContainer): ComposeSer
     comment: commentOf(container),
     fields: {
       '<<': '*component',
-      entrypoint: needsScript ? ['deploy/swarm/run.sh'] : undefined,
+      entrypoint: needsRunScript ? ['deploy/swarm/run.sh'] : undefined,
       command,
       cap_add: unlessEmpty([...new Set(capabilities)]),
       secrets: keyFilesOf(container).map((file) => ({ source: secretName(file), target: `/pki/${file}` })),
       volumes: owner && [`${owner.name}:/data`],
       ports: unlessEmpty(components.flatMap(publishedPorts)),
-      healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', main.name, 'running'] },
+      healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', mainComponent.name, 'running'] },
       deploy: { '<<': '*deploy', placement: { constraints: [`node.labels.kubelab == ${machine}`] } },
     },
   };

@@ -61,10 +61,10 @@ async function inspectContainer(host: CommandHost, cluster: ClusterOptions, env:
     throw new UsageError(`'docker ${args[0]}' failed: ${new TextDecoder().decode(stderr).trim()}`);
   };
   const ports = [supervisorAddress(cluster), ...components(cluster).map(({ listen }) => listen)];
-  const [id = ''] = (
+  const [containerId = ''] = (
     await runDocker('ps', '--quiet', ...ports.map(({ port }) => `--filter=publish=${port}`))
   ).split('\n');
-  if (id === '') throw new UsageError(containersDownAdvice);
-  const [container]: unknown[] = JSON.parse(await runDocker('inspect', id));
+  if (containerId === '') throw new UsageError(containersDownAdvice);
+  const [container]: unknown[] = JSON.parse(await runDocker('inspect', containerId));
   return isRecord(container) ? container : {};
 }

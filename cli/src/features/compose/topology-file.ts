@@ -5,7 +5,7 @@ import {
   asInitialInstances,
   changedTopologyVariable,
   type FileTopology,
-  type Instances,
+  type InstanceOptions,
   topologyOfFile,
   serializeTopology,
 } from '@kubelab/supervisor/containers';
@@ -34,12 +34,12 @@ export const serviceNames = (topology: Topology): string[] =>
 
 /** Returns the services that Compose knows from a compose file and the text of its topology file. */
 export function parseTopologyServices(baseTopology: FileTopology, text: string): TopologyServices {
-  const listed = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
+  const readList = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
   const parseNames = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
-  const activeList = listed('active');
+  const activeList = readList('active');
   return {
     active: activeList === undefined ? serviceNames(topologyOfFile(baseTopology)) : parseNames(activeList),
-    removed: parseNames(listed('removed')),
+    removed: parseNames(readList('removed')),
   };
 }
 
@@ -48,7 +48,7 @@ export function parseTopologyServices(baseTopology: FileTopology, text: string):
  * lists the services of the previous topology file. docs/design/decisions/0005-shapes-in-compose.md has the
  * reasons.
  */
-export function topologyFile(baseTopology: FileTopology, cluster: Instances, previousServices: TopologyServices): string {
+export function topologyFile(baseTopology: FileTopology, cluster: InstanceOptions, previousServices: TopologyServices): string {
   const initialInstances = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...initialInstances, nodePorts: baseTopology.nodePorts });
   const baseServices = new Map(buildComponentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));

@@ -26,12 +26,12 @@ export function formatServices(services: readonly ComposeService[]): string {
 
 /** Formats YAML with merge keys (`<<`) and aliases (`*name`) unquoted, so that they take effect. */
 function yamlText(value: unknown): string {
-  return readableYaml(value, { isOneLine: (_key, collection) => isShort(collection) })
+  return readableYaml(value, { isOneLine: (_key, collection) => fitsOnOneLine(collection) })
     .replaceAll(/^( *)"<<":/gm, '$1<<:')
     .replaceAll(/"(\*[\w-]+)"/g, '$1');
 }
 
-function isShort(value: unknown): boolean {
+function fitsOnOneLine(value: unknown): boolean {
   const text = JSON.stringify(value);
   return text.length <= shortMax && !text.includes('"<<"');
 }

@@ -5,12 +5,12 @@ import type { GoFlags } from './go-flags.js';
 const splitWords = (text: string): string[] => text.split(/\s+/);
 
 // The plugins that `kube-apiserver --help` of Kubernetes 1.34 lists.
-const onByDefault = splitWords(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
+const defaultPlugins = splitWords(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
   Priority DefaultTolerationSeconds DefaultStorageClass StorageObjectInUseProtection RuntimeClass
   PersistentVolumeClaimResize CertificateApproval CertificateSigning CertificateSubjectRestriction
   DefaultIngressClass MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy
   ValidatingAdmissionWebhook ResourceQuota ClusterTrustBundleAttest PodTopologyLabels PodResizeValidator`);
-const offByDefault = splitWords('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
+const optionalPlugins = splitWords('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
 const unsupportedPlugins = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceExternalIPs
   EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology
   NamespaceAutoProvision NamespaceExists PodNodeSelector PodTolerationRestriction`);
@@ -20,22 +20,22 @@ const unsupportedPlugins = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceEx
  * enabled. Throws UsageError for flags that kube-apiserver would also reject.
  */
 export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<string, boolean> {
-  const only = flags.getList('admission-control');
+  const explicitList = flags.getList('admission-control');
   const enabledPlugins = flags.getList('enable-admission-plugins');
   const disabledPlugins = flags.getList('disable-admission-plugins');
-  if (only.length > 0 && enabledPlugins.length + disabledPlugins.length > 0)
+  if (explicitList.length > 0 && enabledPlugins.length + disabledPlugins.length > 0)
     throw new UsageError(
       '--admission-control cannot be used with --enable-admission-plugins or --disable-admission-plugins',
       2,
     );
-  const supportedPlugins = [...onByDefault, ...offByDefault];
-  for (const name of [...only, ...enabledPlugins, ...disabledPlugins]) {
+  const supportedPlugins = [...defaultPlugins, ...optionalPlugins];
+  for (const name of [...explicitList, ...enabledPlugins, ...disabledPlugins]) {
     if (!supportedPlugins.includes(name) && !unsupportedPlugins.includes(name))
       throw new UsageError(`there is no admission plugin '${name}'`, 2);
     if (enabledPlugins.includes(name) && disabledPlugins.includes(name))
       throw new UsageError(`the admission plugin ${name} is both enabled and disabled`, 2);
   }
-  const requestedPlugins = only.length > 0 ? only : [...onByDefault, ...enabledPlugins];
+  const requestedPlugins = explicitList.length > 0 ? explicitList : [...defaultPlugins, ...enabledPlugins];
   for (const name of requestedPlugins)
     if (unsupportedPlugins.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
   const plugins = new Map(supportedPlugins.map((name) => [name, requestedPlugins.includes(name) && !disabledPlugins.includes(name)]));

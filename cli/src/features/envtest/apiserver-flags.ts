@@ -42,12 +42,12 @@ export interface ApiserverSettings {
  */
 export async function readApiserverFlags(world: World, flags: Flags, warn: Warn): Promise<ApiserverSettings> {
   const port = flags.wholeNumber('secure-port', 6443);
-  if (port < 1 || port > 65_535) throw flags.invalid('secure-port', 'from 1 to 65535');
+  if (port < 1 || port > 65_535) throw flags.invalidValueError('secure-port', 'from 1 to 65535');
   const range = parsePortRange(flags.getString('service-node-port-range', '30000-32767'));
-  if (range === undefined) throw flags.invalid('service-node-port-range', 'a range like 30000-32767');
+  if (range === undefined) throw flags.invalidValueError('service-node-port-range', 'a range like 30000-32767');
   const advertiseAddress = flags.getString('advertise-address', loopback);
   if (!/^\d+(\.\d+){3}$/.test(advertiseAddress) || advertiseAddress.split('.').some((part) => Number(part) > 255))
-    throw flags.invalid('advertise-address', 'an IPv4 address');
+    throw flags.invalidValueError('advertise-address', 'an IPv4 address');
   const verbosity = flags.wholeNumber('v', 0);
   const clientCaFile = flags.getString('client-ca-file');
   return {
@@ -93,7 +93,7 @@ function readModes(flags: Flags): AuthorizationMode[] {
   const modes = flags.getList('authorization-mode').map((name) => {
     const mode = authorizationModes.find((candidate) => candidate === name);
     if (mode !== undefined) return mode;
-    throw flags.invalid('authorization-mode', `a list of ${authorizationModes.join(', ')}`, name);
+    throw flags.invalidValueError('authorization-mode', `a list of ${authorizationModes.join(', ')}`, name);
   });
   return modes.length > 0 ? modes : ['AlwaysAllow'];
 }

@@ -6,7 +6,7 @@ import { type ApiserverSettings, readApiserverFlags } from './apiserver-flags.js
 import { apiserverFlags, type Environment, type Server, type Warn } from './contract.js';
 import { GoFlags } from './go-flags.js';
 import { type ApiserverDependencies, startStandaloneApiserver } from './lone-apiserver.js';
-import { openSuiteStore } from './store.adapter.js';
+import { openEnvtestStore } from './store.adapter.js';
 import { readVariables } from './variables.js';
 
 /** Long, so that envtest's own start timeout, which users can raise, expires first. */
@@ -49,7 +49,7 @@ export async function startKubeApiserver(
     settings: { ...settings, config: { ...settings.config, audit } },
     writeLog,
     serveSecure: (options) => serveWhenReady(starting, settings)(options),
-    openStore: (componentWorld, config) => openSuiteStore(componentWorld, config, flags),
+    openStore: (componentWorld, config) => openEnvtestStore(componentWorld, config, flags),
   };
   const starting: Promise<Server> = Object.values(components).some(Boolean)
     ? startWithComponents({ ...components, kubernetesVersion: version }, dependencies)

@@ -31,7 +31,7 @@ export async function writeAssets(
   // later.
   await readVariables(host.env);
   const program = (name: string) => [host.node, join(host.root, 'dist', `${name}.mjs`)];
-  const kubectl = await installedKubectl(host);
+  const kubectlPath = await findInstalledKubectl(host);
   const version = kubernetesVersion === undefined ? [] : [`--kubernetes-version=${kubernetesVersion}`];
   const scripts = Object.entries({
     etcd: helpScript(host, 'etcd', etcdFlags) + execLine(program('envtest-etcd')),
@@ -39,7 +39,7 @@ export async function writeAssets(
       helpScript(host, 'kube-apiserver', apiserverFlags) +
       execLine([...program('envtest-apiserver'), ...version]),
     // Unsets npm's INIT_CWD, so that kubelab resolves paths from the suite's folder.
-    kubectl: `unset INIT_CWD\n${execLine(kubectl === undefined ? [...program('kubelab'), 'envtest-kubectl'] : [kubectl])}`,
+    kubectl: `unset INIT_CWD\n${execLine(kubectlPath === undefined ? [...program('kubelab'), 'envtest-kubectl'] : [kubectlPath])}`,
   });
   const directory =
     chosenDirectory === undefined
@@ -91,7 +91,7 @@ function execLine(command: readonly string[]): string {
 }
 
 /** Finds kubectl on PATH. Skips our own generated scripts, whose folder users may have added to PATH. */
-async function installedKubectl(host: CommandHost): Promise<string | undefined> {
+async function findInstalledKubectl(host: CommandHost): Promise<string | undefined> {
   for (const folder of (host.env.PATH ?? '').split(':').filter(isAbsolute)) {
     const path = join(folder, 'kubectl');
     if ((await host.world.disk.exists(path)) && !(await isGeneratedScript(host, path))) return path;

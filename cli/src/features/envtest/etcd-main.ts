@@ -13,7 +13,7 @@ void runServer('etcd', async (warn) => {
   const flags = new GoFlags(etcdFlags, process.argv.slice(2), warn);
   const [, host, port] =
     /^http:\/\/\[?([^\],/]+)\]?:(\d+)\/?$/.exec(flags.required('listen-client-urls')) ?? [];
-  if (host === undefined) throw flags.invalid('listen-client-urls', 'one URL like http://127.0.0.1:2379');
+  if (host === undefined) throw flags.invalidValueError('listen-client-urls', 'one URL like http://127.0.0.1:2379');
   const directory = resolve(flags.required('data-dir'));
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const headers = {

@@ -49,17 +49,17 @@ export class GoFlags<Name extends string> {
 
   getBoolean(name: Name, fallback: boolean): boolean {
     const text = this.getString(name, String(fallback));
-    if (!/^([01tf]|true|false)$/i.test(text)) throw this.invalid(name, 'true or false');
+    if (!/^([01tf]|true|false)$/i.test(text)) throw this.invalidValueError(name, 'true or false');
     return /^[1t]/i.test(text);
   }
 
   wholeNumber(name: Name, fallback: number): number {
     const text = this.getString(name, String(fallback));
-    if (!/^\d{1,15}$/.test(text)) throw this.invalid(name, 'a whole number');
+    if (!/^\d{1,15}$/.test(text)) throw this.invalidValueError(name, 'a whole number');
     return Number(text);
   }
 
-  invalid(name: Name, expected: string, value = this.getString(name)): UsageError {
+  invalidValueError(name: Name, expected: string, value = this.getString(name)): UsageError {
     return new UsageError(`--${name} must be ${expected}, not '${value}'`, 2);
   }
 }

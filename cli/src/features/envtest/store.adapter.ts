@@ -14,7 +14,7 @@ const etcdTimeoutMs = 10_000;
  * Opens the storage of the envtest apiserver. Uses an in-memory store if `--etcd-servers` points to kubelab's
  * etcd stub, and otherwise connects to the real etcd.
  */
-export async function openSuiteStore(
+export async function openEnvtestStore(
   world: World,
   config: ApiserverConfig,
   flags: GoFlags<ApiserverFlag>,

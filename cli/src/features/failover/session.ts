@@ -6,7 +6,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import type { FailoverTest } from './contract.js';
 
 export const pollMs = 500;
-const noticeEveryMs = 15_000;
+const noticeIntervalMs = 15_000;
 
 /** The context of a running failover test: its definition, its cluster connections and its output. */
 export interface Session {
@@ -50,15 +50,15 @@ export async function pollUntilClear(
 ): Promise<string | undefined> {
   const { clock, timers } = session.host.world;
   const startedMs = clock.monotonicMs();
-  let lastNoticeMs = startedMs;
+  let lastNoticeAtMs = startedMs;
   for (;;) {
     session.signal.throwIfAborted();
     const obstacle = await findObstacle().catch(describeUnavailable);
     const nowMs = clock.monotonicMs();
     if (obstacle === undefined || nowMs - startedMs >= timeoutMs) return obstacle;
-    if (nowMs - lastNoticeMs >= noticeEveryMs) {
+    if (nowMs - lastNoticeAtMs >= noticeIntervalMs) {
       session.progress(`waiting: ${obstacle}`);
-      lastNoticeMs = nowMs;
+      lastNoticeAtMs = nowMs;
     }
     await timers.sleep(pollMs, session.signal);
   }

@@ -6,7 +6,7 @@ import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../host/command-host.js';
 import {
-  lastExitMs,
+  queryLastExitAtMs,
   type Recovery,
   type RecoveryReader,
   recoveryFromIncident,
@@ -41,17 +41,17 @@ export async function prepareReport(
       : await withHistory(
           host,
           dataDirectory,
-          (history) => lastExitMs(withShortDeadline(history), victim.name),
+          (history) => queryLastExitAtMs(withShortDeadline(history), victim.name),
           historyTimeout,
         ).catch(ignoreNoHistory);
   const members = components(known.cluster).filter(({ kind }) => kind === 'etcd-raft');
   const probe = victim.kind === 'etcd-raft' ? await startProbe(host, known, members) : undefined;
   return async () => {
-    const killedMs = world.clock.monotonicMs();
-    const elapsedMs = () => world.clock.monotonicMs() - killedMs;
+    const killedAtMs = world.clock.monotonicMs();
+    const elapsedMs = () => world.clock.monotonicMs() - killedAtMs;
     const expectsSuccessor = victim.role === 'leader' || victim.role === 'active';
     let writes: ProbedWrites | undefined;
-    const observe = async (readRecovery: RecoveryReader) => {
+    const observeRecovery = async (readRecovery: RecoveryReader) => {
       const pollUntil = async (condition: (recovery: Recovery) => boolean) => {
         for (; ; await world.timers.sleep(pollMs)) {
           const recovery = await readRecovery();
@@ -71,7 +71,7 @@ export async function prepareReport(
             host,
             dataDirectory,
             (history) =>
-              observe(
+              observeRecovery(
                 recoveryFromIncident(withShortDeadline(history), {
                   victim: victim.name,
                   previousExitAtMs,
@@ -81,21 +81,21 @@ export async function prepareReport(
             historyTimeout,
           ).catch(ignoreNoHistory);
     const { succession, restartLine: back, source } =
-      recorded ?? (await observe(recoveryFromStatus(supervisor, victim, elapsedMs)));
+      recorded ?? (await observeRecovery(recoveryFromStatus(supervisor, victim, elapsedMs)));
     return [
       ...(expectsSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
       ...(writes === undefined ? [] : [describeWrites(writes)]),
       back === undefined
         ? `${victim.name} is not ready after ${waitMaxMs / 1_000} s; 'kubelab status' shows its state`
         : `${back}: there is nothing to repair`,
-      (victim.kind === 'history' ? await incidentOfKill(host, dataDirectory, victim.name) : undefined) ??
+      (victim.kind === 'history' ? await findKillIncident(host, dataDirectory, victim.name) : undefined) ??
         source,
     ];
   };
 }
 
 /** If history-0 itself was killed, it records that incident after its restart. */
-async function incidentOfKill(
+async function findKillIncident(
   host: CommandHost,
   dataDirectory: string,
   name: string,
@@ -116,12 +116,12 @@ function ignoreNoHistory(error: unknown): undefined {
 }
 
 /** Describes the writes that were sent from the kill until the new leader was known. */
-export function describeWrites({ count, failedCount, repeated, longestMs, lost }: ProbedWrites): string {
+export function describeWrites({ count, failedCount, repeated, longestMs, hasLostWrite }: ProbedWrites): string {
   const failureText = failedCount === 0 ? 'none failed' : `${failedCount} failed`;
-  const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
-  const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];
+  const lossTexts = { true: 'an acknowledged write is LOST', false: 'none was lost' };
+  const lossText = hasLostWrite === undefined ? 'etcd is not responding now' : lossTexts[`${hasLostWrite}`];
   const retryNote = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
-  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failureText}, ${loss}, the slowest took ${formatSeconds(longestMs)}${retryNote}`;
+  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failureText}, ${lossText}, the slowest took ${formatSeconds(longestMs)}${retryNote}`;
 }
 
 async function startProbe(

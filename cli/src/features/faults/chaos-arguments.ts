@@ -37,15 +37,15 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
  * Returns the flags that have no effect on the fault. Such flags are tolerated only where existing scripts
  * may pass them. In all other cases, throws UsageError.
  */
-export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
+export function findIgnoredFlags(words: readonly string[], options: FaultOptions): string[] {
   const [faultName = '', ...faultArgs] = words;
   const fault = parseFaultArguments(words, options);
   const { command } = findFaultType(faultName);
-  const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
-  const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
+  const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.kind !== 'pods';
+  const impliedOptions = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
   const serializeFields = (given: FaultOptions) => JSON.stringify(command.toFields(faultArgs, given));
   const flags = Object.entries(options)
-    .filter(([name, value]) => value !== undefined && !implied.includes(name))
+    .filter(([name, value]) => value !== undefined && !impliedOptions.includes(name))
     .filter(([name, value]) => serializeFields({ [name]: value }) === serializeFields({}))
     .map(([name]) => `--${toKebabCase(name)}`);
   const rejectedFlag = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');

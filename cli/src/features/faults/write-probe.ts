@@ -16,7 +16,7 @@ export interface ProbedWrites {
   readonly repeated: number;
   readonly longestMs: number;
   /** Whether etcd lost the last acknowledged write. Undefined if etcd does not respond. */
-  readonly lost: boolean | undefined;
+  readonly hasLostWrite: boolean | undefined;
 }
 
 /** Writes to etcd continuously, to measure how clients experience a fault. */
@@ -54,11 +54,11 @@ export class WriteProbe {
       failedCount: this.#failedCount,
       repeated: this.#repeated,
       longestMs: this.#longestMs,
-      lost: await this.#isLost(),
+      hasLostWrite: await this.#isLastWriteLost(),
     };
   }
 
-  async #isLost(): Promise<boolean | undefined> {
+  async #isLastWriteLost(): Promise<boolean | undefined> {
     try {
       const [stored] = (await this.#store.range({ key })).kvs;
       await this.#store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });

@@ -10,7 +10,7 @@ const dockerHub = 'https://index.docker.io/v1/';
 const helperTimeoutMs = 120_000;
 const responseBytesMax = 64 * 1024;
 /** The user name with which a helper returns an OAuth refresh token instead of a password. */
-const identityToken = '<token>';
+const identityTokenUser = '<token>';
 
 interface DockerConfig {
   readonly credsStore?: string;
@@ -28,12 +28,12 @@ export async function readRegistryCredentials(
 ): Promise<Credentials | undefined> {
   const { DOCKER_CONFIG, HOME = '', REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR } = host.env;
   const podmanFile = REGISTRY_AUTH_FILE || (XDG_RUNTIME_DIR && `${XDG_RUNTIME_DIR}/containers/auth.json`);
-  const login = await readConfigCredentials(
+  const dockerCredentials = await readConfigCredentials(
     host,
     `${DOCKER_CONFIG || `${HOME}/.docker`}/config.json`,
     reference,
   );
-  return login ?? (podmanFile ? readConfigCredentials(host, podmanFile, reference) : undefined);
+  return dockerCredentials ?? (podmanFile ? readConfigCredentials(host, podmanFile, reference) : undefined);
 }
 
 async function readConfigCredentials(
@@ -48,17 +48,17 @@ async function readConfigCredentials(
   if (config === undefined) throw new UsageError(`${path} is not valid JSON; 'docker login' needs it, too`);
   const server = reference.registry === 'docker.io' ? dockerHub : reference.registry;
   const helper = config.credHelpers?.[server] || config.credsStore;
-  const [inFile] = credentialsFor(reference, [{ '.dockerconfigjson': text }]);
-  if (helper === undefined || helper === '') return inFile;
+  const [fileCredentials] = credentialsFor(reference, [{ '.dockerconfigjson': text }]);
+  if (helper === undefined || helper === '') return fileCredentials;
   const program = `docker-credential-${helper}`;
   try {
-    return (await queryHelper(host, program, server)) ?? inFile;
+    return (await queryHelper(host, program, server)) ?? fileCredentials;
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     terminal.progress(
       `warning: ${program}, configured in ${path}, returned no credentials: ${error.message}`,
     );
-    return inFile;
+    return fileCredentials;
   }
 }
 
@@ -72,7 +72,7 @@ async function queryHelper(
   const env = Object.fromEntries(
     Object.entries(host.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   );
-  const child = await world.processes.interactive({ command, args: ['get'], env, workingDirectory: '/' });
+  const child = await world.processes.spawnInteractive({ command, args: ['get'], env, workingDirectory: '/' });
   const killHelper = () => {
     child.kill('SIGKILL');
     child.release();
@@ -99,7 +99,7 @@ function parseHelperOutput(response: string, exitCode: number | null): Credentia
     parseObject(response) ?? {};
   if (typeof username !== 'string' || typeof password !== 'string')
     throw new Error('its output cannot be parsed');
-  if (username === identityToken)
+  if (username === identityTokenUser)
     throw new Error(
       'it has an identity token, which kubelab cannot use; log in with a password or an access token',
     );

@@ -32,7 +32,7 @@ export async function withImages<T>(
 ): Promise<T> {
   const { world } = host;
   const selectedCluster = await selectCluster(world, dataDirectory);
-  const cluster = selectedCluster?.cluster ?? (await optionsOf(world, dataDirectory));
+  const cluster = selectedCluster?.cluster ?? (await readClusterOptions(world, dataDirectory));
   requireImages(cluster);
   if (selectedCluster === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
   // In Docker Compose, the CLI's container mounts the nodes' image volume. Writing to it is much faster than
@@ -78,7 +78,7 @@ function rethrowAsUsageError(error: unknown): never {
 
 /** Whether withImages() can work in this cluster. */
 export async function hasImageStore(world: World, dataDirectory: string): Promise<boolean> {
-  const { runtime, containerRuntimeEndpoint } = await optionsOf(world, dataDirectory);
+  const { runtime, containerRuntimeEndpoint } = await readClusterOptions(world, dataDirectory);
   return runtime === 'namespace' && containerRuntimeEndpoint === undefined;
 }
 
@@ -86,7 +86,7 @@ export async function hasImageStore(world: World, dataDirectory: string): Promis
  * Reads the cluster's options. Falls back to cluster.json alone, because `selectCluster` also needs the
  * cluster's certificates.
  */
-async function optionsOf(world: World, dataDirectory: string): Promise<ClusterOptions> {
+async function readClusterOptions(world: World, dataDirectory: string): Promise<ClusterOptions> {
   return (
     (await selectCluster(world, dataDirectory))?.cluster ??
     (await readCluster(world, dataDirectory)) ??

@@ -15,15 +15,15 @@ type Host = Pick<CommandHost, 'terminal'> & { readonly world: Pick<CommandHost['
 /** Returns the id of the latest ongoing incident. If there is none, waits for the next failure. */
 export async function waitForIncident(host: Host, history: HistoryClient): Promise<number> {
   const { incidents: existingIncidents } = await history.query<IncidentList>('incidents');
-  const ongoing = existingIncidents.findLast(({ state }) => state === 'ongoing');
-  if (ongoing !== undefined) return ongoing.id;
+  const ongoingIncident = existingIncidents.findLast(({ state }) => state === 'ongoing');
+  if (ongoingIncident !== undefined) return ongoingIncident.id;
   host.terminal.progress('waiting for the next failure; press Ctrl-C to stop');
-  const latest = existingIncidents.at(-1);
+  const latestIncident = existingIncidents.at(-1);
   const knownIds = new Set(existingIncidents.map(({ id }) => id));
   const warn = createStalenessWarner(host);
   for (;;) {
     const { incidents, freshness } = await queryAfterPause<IncidentList>(host, history, 'incidents', {
-      sinceMs: latest?.lastMs,
+      sinceMs: latestIncident?.lastMs,
     });
     warn(freshness);
     const next = incidents.find(({ id, state }) => !knownIds.has(id) || state === 'ongoing');
@@ -53,7 +53,7 @@ export async function followIncident(
     const displayNumbers = new Map<number, number>();
     const unmatched = new Set(shownSteps);
     for (const row of timelineRows(incident, { all: true })) {
-      const shownStep = shownSteps.find((step) => unmatched.has(step) && isSame(step, row.step));
+      const shownStep = shownSteps.find((step) => unmatched.has(step) && isSameStep(step, row.step));
       const number = shownStep?.number ?? shownSteps.length + 1;
       displayNumbers.set(row.step.number, number);
       if (shownStep !== undefined) {
@@ -85,7 +85,7 @@ function createStalenessWarner({ terminal }: Host): (freshness: Freshness | unde
   };
 }
 
-function isSame(a: IncidentStep, b: IncidentStep): boolean {
+function isSameStep(a: IncidentStep, b: IncidentStep): boolean {
   const isNear = Math.abs(a.timeMs - b.timeMs) <= correctionMaxMs;
   return isNear && a.instance === b.instance && a.subject === b.subject && a.text === b.text;
 }

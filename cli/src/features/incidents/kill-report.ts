@@ -29,18 +29,18 @@ export async function latestKillReport(
   afterMs: number,
 ): Promise<KillReport | undefined> {
   const { incidents } = await queryHistory<IncidentList>('incidents', { sinceMs: afterMs });
-  let latest: { incident: Incident; kill: IncidentStep } | undefined;
+  let latestKill: { incident: Incident; kill: IncidentStep } | undefined;
   for (const { id, lastMs } of incidents.toSorted((a, b) => b.lastMs - a.lastMs).slice(0, searchedMax)) {
-    const latestSoFarMs = latest?.kill.timeMs ?? afterMs;
+    const latestSoFarMs = latestKill?.kill.timeMs ?? afterMs;
     if (lastMs <= latestSoFarMs) break;
     const incident = await queryHistory<Incident>('incident', { id });
     // A kill step that has a cause was issued by chaos-0 for a fault, not by the user, so skip it.
     const kill = incident.steps.findLast(
       ({ subject, causes }) => subject === 'command/kill' && causes.length === 0,
     );
-    if (kill !== undefined && kill.timeMs > latestSoFarMs) latest = { incident, kill };
+    if (kill !== undefined && kill.timeMs > latestSoFarMs) latestKill = { incident, kill };
   }
-  return latest && reportOf(latest.incident, latest.kill);
+  return latestKill && reportOf(latestKill.incident, latestKill.kill);
 }
 
 function reportOf(incident: Incident, kill: IncidentStep): KillReport {

@@ -29,7 +29,7 @@ export type RecoveryReader = () => Promise<Recovery>;
  * Returns the time of the component's latest exit, or 0. To detect a new exit, callers compare against this
  * time rather than against their own clock, which may differ from the cluster's.
  */
-export async function lastExitMs(queryHistory: QueryHistory, victim: string): Promise<number> {
+export async function queryLastExitAtMs(queryHistory: QueryHistory, victim: string): Promise<number> {
   const incident = await findLatestIncident(queryHistory, `component/${victim}`);
   return (incident && exitStepsOf(incident, victim).at(-1)?.timeMs) ?? 0;
 }
@@ -67,7 +67,7 @@ export function recoveryFromStatus(
   victim: ComponentStatus,
   elapsedMs: () => number,
 ): RecoveryReader {
-  const isNew = ({ name, pid, startTime }: ComponentStatus) =>
+  const isNotKilledProcess = ({ name, pid, startTime }: ComponentStatus) =>
     name !== victim.name || (pid !== null && (pid !== victim.pid || startTime !== victim.startTime));
   let succession: string | undefined;
   let restartLine: string | undefined;
@@ -76,7 +76,7 @@ export function recoveryFromStatus(
     const source = components.some(({ kind }) => kind === 'history')
       ? "history-0 could not report the exact times; 'kubelab status' shows its state"
       : 'these times come from polling the components';
-    const otherProcesses = components.filter(isNew);
+    const otherProcesses = components.filter(isNotKilledProcess);
     const elapsedText = `at most ${formatSeconds(elapsedMs())}`;
     const successor = otherProcesses.find(({ kind, role }) => kind === victim.kind && role === victim.role);
     const verb = victim.role === 'leader' ? 'leads' : 'is active';

@@ -14,8 +14,8 @@ export function chooseAdvertiseAddress(
 ): string | undefined {
   if (flag === undefined) return previousAddress;
   if (flag === 'none') return undefined;
-  const octet = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
-  const firstOctet = Number(new RegExp(`^${octet}(\\.${octet}){3}$`).exec(flag)?.[1]);
+  const octetPattern = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
+  const firstOctet = Number(new RegExp(`^${octetPattern}(\\.${octetPattern}){3}$`).exec(flag)?.[1]);
   // Endpoints of Services must not have link-local addresses.
   if (firstOctet > 0 && firstOctet < 224 && firstOctet !== 127 && !flag.startsWith('169.254.')) return flag;
   throw new UsageError(

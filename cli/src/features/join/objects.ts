@@ -1,5 +1,5 @@
 import {
-  joinConfig,
+  joinConfigMap,
   type KubeObject,
   type PolicyRule,
   releaseOf,
@@ -75,7 +75,7 @@ export function derivedObjects(network: JoinNetwork, caPem: string, versioned: V
 
 /** The ConfigMaps that users may edit. They are created once and never overwritten. */
 export function editableObjects(network: JoinNetwork): KubeObject[] {
-  const kubelet = {
+  const kubeletConfig = {
     apiVersion: 'kubelet.config.k8s.io/v1beta1',
     kind: 'KubeletConfiguration',
     authentication: {
@@ -91,8 +91,8 @@ export function editableObjects(network: JoinNetwork): KubeObject[] {
     staticPodPath: '/etc/kubernetes/manifests',
   };
   return [
-    buildConfigMap(inKubeSystem('kubelet-config'), { kubelet: readableYaml(kubelet) }),
-    buildConfigMap(joinConfig, { podRange: network.joinedRange }),
+    buildConfigMap(inKubeSystem('kubelet-config'), { kubelet: readableYaml(kubeletConfig) }),
+    buildConfigMap(joinConfigMap, { podRange: network.joinedPodRange }),
   ];
 }
 
@@ -124,12 +124,12 @@ function rbacObjects(): KubeObject[] {
       ['kubelab:kubelet-api', 'system:kubelet-api-admin', groups.apiservers],
       // Lets kube-proxy run with its kubelet's kubeconfig.
       ['kubelab:node-proxier', 'system:node-proxier', groups.nodes],
-    ].map(([name = '', role = '', members = '']) => ({
+    ].map(([name = '', role = '', groupName = '']) => ({
       apiVersion: `${rbac}/v1`,
       kind: 'ClusterRoleBinding',
       metadata: { name },
       roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: role },
-      subjects: [groupSubject(members)],
+      subjects: [groupSubject(groupName)],
     })),
   ];
 }
@@ -140,12 +140,12 @@ interface NamespacedName {
 }
 
 /** Returns a Role and a RoleBinding that allow the subjects to read one ConfigMap. */
-function configMapReadAccess(map: NamespacedName, name: string, subjects: readonly object[]): KubeObject[] {
-  const commonFields = { apiVersion: `${rbac}/v1`, metadata: { namespace: map.namespace, name } };
+function configMapReadAccess(configMapRef: NamespacedName, name: string, subjects: readonly object[]): KubeObject[] {
+  const commonFields = { apiVersion: `${rbac}/v1`, metadata: { namespace: configMapRef.namespace, name } };
   const rule: PolicyRule = {
     apiGroups: [''],
     resources: ['configmaps'],
-    resourceNames: [map.name],
+    resourceNames: [configMapRef.name],
     verbs: ['get'],
   };
   return [

@@ -25,7 +25,7 @@ const signatureWaitMs = 10_000;
 const pollMs = 100;
 const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
-export function joinNetworkOfProcesses(host: CommandHost, cluster: ClusterOptions): JoinNetwork {
+export function requireProcessJoinNetwork(host: CommandHost, cluster: ClusterOptions): JoinNetwork {
   requireHostNetwork(host, cluster);
   if (cluster.advertiseAddress !== undefined) return processJoinNetwork(cluster, cluster.advertiseAddress);
   throw new UsageError(
@@ -40,17 +40,17 @@ export function joinNetworkOfProcesses(host: CommandHost, cluster: ClusterOption
 export async function discoverComposeJoinNetwork(client: Client, cluster: ClusterOptions): Promise<JoinNetwork> {
   const { subsets } = await client.for<Endpoints>(endpointsKind).get('default', 'kubernetes');
   const address = subsets?.[0]?.addresses?.[0]?.ip ?? '';
-  const net = address.split('.', 3).join('.');
+  const subnetPrefix = address.split('.', 3).join('.');
   const instances = instancesOf(topologyOf(cluster));
   const endpoint = instances.find(({ description }) => description.kind === 'endpoint');
-  const isFixed = instances.some(
-    (instance) => instance.description.kind === 'apiserver' && fixedIp(net, instance) === address,
+  const hasFixedAddress = instances.some(
+    (instance) => instance.description.kind === 'apiserver' && fixedIp(subnetPrefix, instance) === address,
   );
-  if (endpoint === undefined || !isFixed)
+  if (endpoint === undefined || !hasFixedAddress)
     throw new UsageError(
       'other nodes cannot join: the API has no fixed address among the containers, as in Swarm',
     );
-  return containerJoinNetwork(`${fixedIp(net, endpoint)}:${containerAddress(endpoint, 'api').port}`);
+  return containerJoinNetwork(`${fixedIp(subnetPrefix, endpoint)}:${containerAddress(endpoint, 'api').port}`);
 }
 
 export function clientFor(client: Client, { apiVersion = '', kind = '' }: KubeObject) {
@@ -77,8 +77,8 @@ export async function prepare(
 
 export function newToken({ random, clock }: World, lifetimeMs: number): BootstrapToken {
   // Drawing 32 bits per letter makes the modulo bias negligible.
-  const letter = () => tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
-  const randomString = (length: number) => Array.from({ length }, letter).join('');
+  const randomCharacter = () => tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
+  const randomString = (length: number) => Array.from({ length }, randomCharacter).join('');
   return { id: randomString(6), secret: randomString(16), expiresAtMs: clock.nowMs() + lifetimeMs };
 }
 

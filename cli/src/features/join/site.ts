@@ -11,13 +11,13 @@ export interface JoinNetwork {
    * The upper half of `podRange`, from which joined nodes get their pod CIDRs. kubelab's own nodes use the
    * lower half.
    */
-  readonly joinedRange: string;
+  readonly joinedPodRange: string;
   readonly serviceCidr: string;
   readonly dnsService: string;
   /** The address of the machine that runs the pods of all of kubelab's nodes, if there is one. */
   readonly gateway?: string | undefined;
   /** In docker compose, the lower half of `podRange`. */
-  readonly machinesRange?: string;
+  readonly composePodRange?: string;
   /** Set unless load balancers have loopback addresses. */
   readonly loadBalancerCidr?: string;
 }
@@ -30,18 +30,18 @@ export function processJoinNetwork(cluster: ClusterOptions, address: string): Jo
   const { podRange } = networkOf({ port: cluster.port, runtime: 'namespace' });
   const gateway = cluster.runtime === 'namespace' ? address : undefined;
   const endpoint = `${address}:${cluster.port}`;
-  return { endpoint, podRange, joinedRange: upperHalf(podRange), serviceCidr, dnsService, gateway };
+  return { endpoint, podRange, joinedPodRange: upperHalf(podRange), serviceCidr, dnsService, gateway };
 }
 
 /** `endpoint` is the address of endpoint-0 in the containers' network. */
 export function containerJoinNetwork(endpoint: string): JoinNetwork {
   const { clusterCidr: podRange, serviceCidr, dnsService, loadBalancerCidr } = containerRanges;
-  const machinesRange = podRange.replace('/16', '/17');
+  const composePodRange = podRange.replace('/16', '/17');
   return {
     endpoint,
     podRange,
-    joinedRange: upperHalf(podRange),
-    machinesRange,
+    joinedPodRange: upperHalf(podRange),
+    composePodRange,
     serviceCidr,
     loadBalancerCidr,
     dnsService,
@@ -53,7 +53,7 @@ export function containerJoinNetwork(endpoint: string): JoinNetwork {
  * networks.
  */
 export function networkCommands(
-  { podRange, serviceCidr, loadBalancerCidr, gateway, machinesRange }: JoinNetwork,
+  { podRange, serviceCidr, loadBalancerCidr, gateway, composePodRange }: JoinNetwork,
   nodes: readonly Node[],
 ): string[] {
   const routes = nodes.flatMap((node) => {
@@ -69,7 +69,7 @@ export function networkCommands(
     // Reject only the packets to Service IPs that kube-proxy has not translated. An unreachable route would
     // block all Service traffic.
     ...['OUTPUT', 'FORWARD'].map((chain) => `iptables -I ${chain} -d ${serviceRanges} ! -o lo -j REJECT`),
-    ...(machinesRange === undefined ? [] : [ttlLimitCommand(machinesRange)]),
+    ...(composePodRange === undefined ? [] : [ttlLimitCommand(composePodRange)]),
     'sysctl -w net.ipv4.ip_forward=1',
     ...[...(gateway === undefined ? [] : [`${podRange} via ${gateway}`]), ...routes].map(
       (route) => `ip route replace ${route}`,

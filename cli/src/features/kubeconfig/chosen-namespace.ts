@@ -17,7 +17,7 @@ export async function resolveNamespace(
  * `default`, so `default` is used if the object exists there but not in the context's namespace. `objects`
  * are the candidates, as KIND/NAME.
  */
-export async function namespaceOfObject(
+export async function resolveObjectNamespace(
   host: CommandHost,
   dataDirectory: string,
   namespaceFlag: string | undefined,

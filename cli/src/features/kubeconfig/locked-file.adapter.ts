@@ -4,7 +4,7 @@ import { type Disk, DiskError, readUserFile, UserFileError, type World } from '@
 import { codeOf } from '@kubelab/world/helpers';
 import { uninterrupted } from '../../host/signals.adapter.js';
 
-const lockTries = 40;
+const lockAttemptsMax = 40;
 const lockRetryMs = 50;
 const privateMode = 0o600;
 const readableByOthers = 0o044;
@@ -22,9 +22,9 @@ export async function changeKubeconfig(
 ): Promise<{ readonly isPublic: boolean }> {
   const targetPath = await realpath(path).catch(() => path);
   // If `path` is a symbolic link, the lock file goes next to the link rather than its target, as in kubectl.
-  const lock = `${path}.lock`;
+  const lockPath = `${path}.lock`;
   return uninterrupted(async () => {
-    await takeLock(lock, timers);
+    await takeLock(lockPath, timers);
     try {
       const oldText = await readText(disk, targetPath);
       const newText = applyChange(path, oldText ?? '', change);
@@ -40,7 +40,7 @@ export async function changeKubeconfig(
       return { isPublic };
     } finally {
       // The user may have removed the lock already, as the error message below advises.
-      await rm(lock, { force: true });
+      await rm(lockPath, { force: true });
     }
   });
 }
@@ -58,16 +58,16 @@ function applyChange(
   }
 }
 
-async function takeLock(lock: string, timers: World['timers']): Promise<void> {
+async function takeLock(lockPath: string, timers: World['timers']): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      await (await open(lock, 'wx')).close();
+      await (await open(lockPath, 'wx')).close();
       return;
     } catch (error) {
-      if (codeOf(error) !== 'EEXIST') throw new UsageError(`cannot create ${lock}: ${String(error)}`);
-      if (attempt >= lockTries)
+      if (codeOf(error) !== 'EEXIST') throw new UsageError(`cannot create ${lockPath}: ${String(error)}`);
+      if (attempt >= lockAttemptsMax)
         throw new UsageError(
-          `${lock} exists: another program is changing this kubeconfig. If not, remove that file`,
+          `${lockPath} exists: another program is changing this kubeconfig. If not, remove that file`,
         );
       await timers.sleep(lockRetryMs);
     }

@@ -25,7 +25,7 @@ const listNames = ['clusters', 'users', 'contexts'] as const;
  */
 export function withUnusedName(text: string, entry: KubeconfigEntry): KubeconfigEntry {
   const document = parseKubeconfig(text);
-  const isFree = (name: string) => {
+  const isNameFree = (name: string) => {
     const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
     if (!isObject(cluster)) return listNames.every((list) => findNamedItem(document, list, name) === undefined);
     return (
@@ -34,7 +34,7 @@ export function withUnusedName(text: string, entry: KubeconfigEntry): Kubeconfig
     );
   };
   let name = entry.name;
-  for (let number = 2; !isFree(name); number += 1) name = `${entry.name}-${number}`;
+  for (let number = 2; !isNameFree(name); number += 1) name = `${entry.name}-${number}`;
   return { ...entry, name };
 }
 

@@ -48,8 +48,8 @@ export async function mergeKubeconfig(
   };
   const { isPublic } = await changeKubeconfig(host.world, path, { change, backup: true });
   const { name: context } = entry;
-  const merged = { path, context, previous, authority: authorityOf(entry) };
-  await disk.writeFileAtomic(mergeRecordPath(dataDirectory), encodeDocument(mergeRecordFormat, merged, 2));
+  const mergeRecord = { path, context, previous, authority: authorityOf(entry) };
+  await disk.writeFileAtomic(mergeRecordPath(dataDirectory), encodeDocument(mergeRecordFormat, mergeRecord, 2));
   const { terminal } = host;
   if (context !== defaultContext)
     terminal.progress(
@@ -64,9 +64,9 @@ export async function mergeKubeconfig(
 
 /** Removes the context that mergeKubeconfig() added, if any. */
 export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: string): Promise<void> {
-  const merged = await readMergeRecord(host, dataDirectory);
-  if (merged === undefined) return;
-  const { path, ...addedEntry } = merged;
+  const mergeRecord = await readMergeRecord(host, dataDirectory);
+  if (mergeRecord === undefined) return;
+  const { path, ...addedEntry } = mergeRecord;
   try {
     if (await host.world.disk.exists(path))
       await changeKubeconfig(host.world, path, {
@@ -116,13 +116,13 @@ async function userKubeconfig(
   { world, env, resolvePath }: KubeconfigHost,
   clusterKubeconfig: string,
 ): Promise<string> {
-  const listed = (env.KUBECONFIG ?? '')
+  const candidatePaths = (env.KUBECONFIG ?? '')
     .split(':')
     .filter((path) => path !== '')
     .map(resolvePath)
     .filter((path) => path !== clusterKubeconfig);
-  for (const path of listed) if (await world.disk.exists(path)) return path;
-  const last = listed.at(-1);
+  for (const path of candidatePaths) if (await world.disk.exists(path)) return path;
+  const last = candidatePaths.at(-1);
   if (last !== undefined) return last;
   if (env.HOME === undefined || env.HOME === '') throw new UsageError('neither KUBECONFIG nor HOME is set');
   return join(env.HOME, '.kube', 'config');

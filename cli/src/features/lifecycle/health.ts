@@ -13,7 +13,7 @@ import type { CommandHost } from '../../host/command-host.js';
 const timeoutMs = 3_000;
 /** The shorter timeout for the test read, used when a failed component is likely to block the read. */
 const failureTimeoutMs = 800;
-const namesMax = 4;
+const listedNamesMax = 4;
 
 type Component = Pick<
   ComponentStatus,
@@ -23,7 +23,7 @@ type Component = Pick<
 interface Quorum {
   readonly voters: readonly Component[];
   readonly absentVoters: readonly Component[];
-  readonly needed: number;
+  readonly quorumSize: number;
   readonly isLost: boolean;
 }
 
@@ -89,8 +89,8 @@ function quorumOf(components: readonly Component[]): Quorum {
   const absentVoters = voters.filter(
     ({ role, mayBeBusy }) => ['', lostRole, fencedRole].includes(role) && !mayBeBusy,
   );
-  const needed = Math.floor(voters.length / 2) + 1;
-  return { voters, absentVoters, needed, isLost: voters.length > 0 && voters.length - absentVoters.length < needed };
+  const quorumSize = Math.floor(voters.length / 2) + 1;
+  return { voters, absentVoters, quorumSize, isLost: voters.length > 0 && voters.length - absentVoters.length < quorumSize };
 }
 
 /**
@@ -106,7 +106,7 @@ export function assessHealth(
     health: 'notServing',
     text: `is not serving: ${reason}`,
   });
-  const { voters, absentVoters, needed, isLost } = quorumOf(components);
+  const { voters, absentVoters, quorumSize, isLost } = quorumOf(components);
   if (!responds && isLost) {
     const commands = Object.entries({ stopped: 'start', paused: 'resume' }).flatMap(([wantedState, verb]) => {
       const names = absentVoters
@@ -114,7 +114,7 @@ export function assessHealth(
         .map(({ name }) => name);
       return names.length === 0 ? [] : [`; 'kubelab ${verb} ${names.join(' ')}'`];
     });
-    const reason = `etcd has no quorum (it needs ${needed} of ${voters.length} members, and has ${voters.length - absentVoters.length})`;
+    const reason = `etcd has no quorum (it needs ${quorumSize} of ${voters.length} members, and has ${voters.length - absentVoters.length})`;
     return { ...notServing(`${reason}${commands.join('')}`), health: 'noMajority' };
   }
   const busyNames = components.filter(({ mayBeBusy }) => mayBeBusy).map(({ name }) => name);
@@ -143,5 +143,5 @@ export function assessHealth(
 }
 
 function formatNames(names: readonly string[]): string {
-  return names.length > namesMax ? `${names.length} components` : names.join(', ');
+  return names.length > listedNamesMax ? `${names.length} components` : names.join(', ');
 }

@@ -12,7 +12,7 @@ import {
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { clusterFlag, clusterNameOf } from '../../cluster/data-directory.js';
-import { isRunning } from '../../cluster/running-cluster.js';
+import { isSupervisorRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { findComponentProcesses } from '../by-hand/processes.adapter.js';
 
@@ -86,9 +86,9 @@ export async function describeCluster(
   const tls = await loadOperatorTls(host.world, dataDirectory);
   const isUp = cluster.byHand
     ? (await findComponentProcesses(dataDirectory)).length > 0
-    : tls !== undefined && (await isRunning(host.world, { cluster, tls }));
+    : tls !== undefined && (await isSupervisorRunning(host.world, { cluster, tls }));
   const state = isUp ? 'running' : 'stopped';
-  const listed: ListedCluster = {
+  const listEntry: ListedCluster = {
     name,
     state,
     port: cluster.port,
@@ -96,9 +96,9 @@ export async function describeCluster(
     dataDirectory,
     api: apiUrl(cluster),
   };
-  if (cluster.containers !== true) return listed;
+  if (cluster.containers !== true) return listEntry;
   const folder = runsInContainerNetwork(cluster)
     ? clusterPaths(cluster.published?.folder ?? '.kubelab').compose
     : dataDirectory;
-  return { ...listed, dataDirectory: folder, containers: true };
+  return { ...listEntry, dataDirectory: folder, containers: true };
 }

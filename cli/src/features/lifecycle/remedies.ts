@@ -41,10 +41,10 @@ function hasLostData({ role, waitsToJoin, change }: ComponentStatus): boolean {
  */
 function dataLossRemedy(name: string, components: readonly ComponentStatus[]): string {
   const voters = components.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
-  const lost = voters.filter(hasLostData).map((member) => member.name);
+  const membersWithoutData = voters.filter(hasLostData).map((member) => member.name);
   const isQuorum = (count: number): boolean => count > voters.length / 2;
-  if (!isQuorum(voters.length - lost.length))
-    return `the data of ${lost.join(', ')} is lost, so etcd cannot regain its quorum; run 'kubelab restore FILE' with a backup`;
+  if (!isQuorum(voters.length - membersWithoutData.length))
+    return `the data of ${membersWithoutData.join(', ')} is lost, so etcd cannot regain its quorum; run 'kubelab restore FILE' with a backup`;
   const runningVoters = voters.filter(({ role }) => role !== '' && role !== lostRole);
   const condition = isQuorum(runningVoters.length) ? '' : 'once the other members are back, ';
   return `${name} has lost its data; ${condition}run 'kubelab replace ${name}'`;

@@ -18,9 +18,9 @@ const pollMs = 50;
 
 /** Returns the paths in a data directory that can be deleted while a Docker Compose cluster is running. */
 export async function pathsWithoutCompose({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
-  const needed = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
+  const composePaths = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
   const paths = (await world.disk.list(dataDirectory)).map((name) => `${dataDirectory}/${name}`);
-  return paths.filter((path) => !needed.includes(path));
+  return paths.filter((path) => !composePaths.includes(path));
 }
 
 /** Throws if the directory is not a kubelab data directory, so that a mistyped path is never deleted. */

@@ -60,17 +60,17 @@ function sourcesOf(
   const { kindName, name } = parseObjectName(target.includes('/') ? target : `pod/${target}`);
   const kind = findResourceByName(kindName)?.kind;
   if (kind === 'Node') return { ...podFilter, node: name };
-  const inNamespace = {
+  const namespacedFilter = {
     ...podFilter,
     namespace: allNamespaces === true ? undefined : (namespace ?? contextNamespace),
   };
-  if (kind === 'Pod') return { ...inNamespace, pod: name };
+  if (kind === 'Pod') return { ...namespacedFilter, pod: name };
   if (kind === 'CronJob')
     throw new UsageError(`the pods of ${target} belong to its Jobs: specify one as job/NAME, or use -l`, 2);
   if (kind !== undefined && !workloadKinds.includes(kind))
     throw new UsageError(`${target} controls no pods; select them by their labels, as in -l app=${name}`, 2);
   // An unknown word may be a custom kind. No apiserver is queried, so that logs work while the API is down.
-  return { ...inNamespace, owner: `${(kind ?? kindName).toLowerCase()}/${name}` };
+  return { ...namespacedFilter, owner: `${(kind ?? kindName).toLowerCase()}/${name}` };
 }
 
 function isComponent(name: string): boolean {
@@ -95,8 +95,8 @@ function parseUntil(text: string, sinceMs: number | undefined, nowMs: number): n
 
 /** Parses a Go duration, optionally preceded by weeks and days, such as `1d12h`. */
 function parseAge(text: string): number | undefined {
-  const [lead = '', weeks = 0, days = 0] = /^(?:(\d+)w)?(?:(\d+(?:\.\d+)?)d)?/.exec(text) ?? [];
-  const restMs = lead !== '' && lead === text ? 0 : parseDuration(text.slice(lead.length));
+  const [prefix = '', weeks = 0, days = 0] = /^(?:(\d+)w)?(?:(\d+(?:\.\d+)?)d)?/.exec(text) ?? [];
+  const restMs = prefix !== '' && prefix === text ? 0 : parseDuration(text.slice(prefix.length));
   return restMs === undefined || restMs < 0 ? undefined : (7 * Number(weeks) + Number(days)) * dayMs + restMs;
 }
 

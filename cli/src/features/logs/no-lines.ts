@@ -6,7 +6,7 @@ const namesMax = 8;
 export interface EmptyResultExplanation {
   readonly message: string;
   /** The user has named a source that has no lines at all. */
-  readonly isUnknown: boolean;
+  readonly isUnknownSource: boolean;
 }
 
 /**
@@ -19,28 +19,28 @@ export async function explainNoLines(
   components: readonly string[],
 ): Promise<EmptyResultExplanation> {
   const { sinceMs, untilMs, grep, traceId, ...sources } = filter;
-  const isNarrowed = [sinceMs, untilMs, grep, traceId].some((value) => value !== undefined);
-  const [lastLine] = isNarrowed ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
+  const hasLineFilters = [sinceMs, untilMs, grep, traceId].some((value) => value !== undefined);
+  const [lastLine] = hasLineFilters ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
   if (lastLine !== undefined) {
     const message = `no line matches; without --since, --until, --grep and --trace, the last line is from ${new Date(lastLine.timeMs).toISOString()}`;
     const searchesForField = sources.of !== 'pods' && grep?.includes('=') === true;
     const hint = searchesForField
       ? '. Components write JSON, so search for "name":"value" instead of name=value'
       : '';
-    return { message: `${message}${hint}`, isUnknown: false };
+    return { message: `${message}${hint}`, isUnknownSource: false };
   }
   const { component, pod, owner, node, container } = sources;
   if (component !== undefined) {
-    const isUnknown = /-\d+$/.test(component) && !components.includes(component);
-    const message = isUnknown
+    const isUnknownSource = /-\d+$/.test(component) && !components.includes(component);
+    const message = isUnknownSource
       ? `unknown component '${component}'; choose from: ${components.join(', ')}`
       : `no logs from ${component} are stored`;
-    return { message, isUnknown };
+    return { message, isUnknownSource };
   }
   const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);
   return {
     message: `no lines${sourcesText(sources)} are stored${await suggestSources(queryLogs, sources)}`,
-    isUnknown,
+    isUnknownSource: isUnknown,
   };
 }
 

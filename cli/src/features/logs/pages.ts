@@ -29,7 +29,7 @@ export async function* storedPages(
   filter: LogFilter,
   count: number,
 ): AsyncGenerator<LogResponse> {
-  const newer: Buffer[] = [];
+  const newerPages: Buffer[] = [];
   let page = await queryLogs({ ...filter, limit: Math.max(1, Math.min(count, pageLinesMax)) });
   if (count === 0) return yield { ...page, lines: [] };
   for (
@@ -37,11 +37,11 @@ export async function* storedPages(
     remaining > 0 && page.older !== undefined;
     remaining -= page.lines.length
   ) {
-    newer.push(deflateRawSync(JSON.stringify(page), { level: 1 }));
+    newerPages.push(deflateRawSync(JSON.stringify(page), { level: 1 }));
     page = await queryLogs({ ...filter, before: page.older, limit: Math.min(remaining, pageLinesMax) });
   }
   yield page;
-  for (const bytes of newer.reverse()) yield JSON.parse(inflateRawSync(bytes).toString());
+  for (const bytes of newerPages.reverse()) yield JSON.parse(inflateRawSync(bytes).toString());
 }
 
 interface FollowOptions {
@@ -50,7 +50,7 @@ interface FollowOptions {
 }
 
 /** Yields the lines that are stored after `position`, indefinitely. It waits while history-0 is down. */
-export async function* newPages(
+export async function* followPages(
   queryLogs: QueryLogs,
   filter: LogFilter,
   position: string,

@@ -36,12 +36,12 @@ export async function detectContainerSupport(
   const { world } = host;
   const programs = await missingPrograms(world);
   if (programs.length > 0) return { missing: programs };
-  const installed = (await findOciRuntimes(world)).map(({ name }) => name);
-  if (ociRuntime !== undefined && !installed.includes(ociRuntime))
+  const installedRuntimes = (await findOciRuntimes(world)).map(({ name }) => name);
+  if (ociRuntime !== undefined && !installedRuntimes.includes(ociRuntime))
     return { missing: [`the program ${ociRuntime}: ${ociRuntimeAdvice}`] };
   const checks: MachineChecks = {
-    ociRuntimes: ociRuntime === undefined ? installed : [ociRuntime],
-    advice: adviceFor(ociRuntime, installed),
+    ociRuntimes: ociRuntime === undefined ? installedRuntimes : [ociRuntime],
+    advice: adviceFor(ociRuntime, installedRuntimes),
     missingForNetwork: () =>
       unmetRequirements(world, ipv6 ? ['machine-network', 'machine-ipv6'] : ['machine-network']),
     missingPrivileges: (placement) =>
@@ -55,10 +55,10 @@ export async function detectContainerSupport(
   );
 }
 
-function adviceFor(requestedRuntime: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
+function adviceFor(requestedRuntime: OciRuntimeName | undefined, installedRuntimes: readonly OciRuntimeName[]): string {
   if (requestedRuntime !== undefined) return 'omit --oci-runtime to try the other runtimes';
   const diskAdvice = 'try a directory on another disk with --data DIR';
-  return installed.length === 1 ? `${ociRuntimeAdvice}, or ${diskAdvice}` : `${diskAdvice}, or update crun and runc`;
+  return installedRuntimes.length === 1 ? `${ociRuntimeAdvice}, or ${diskAdvice}` : `${diskAdvice}, or update crun and runc`;
 }
 
 /**
@@ -101,7 +101,7 @@ export async function chooseContainerSetup(
   const { path } = selfTestRecordOf(dataDirectory);
   const machineFingerprint = computeFingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machineFingerprint);
-  let isChanged = false;
+  let hasNewOutcomes = false;
   const searchResult = await detectContainerSupport(host, requirements, async (candidate) => {
     const key = `${candidate.placement} ${candidate.ociRuntime}`;
     const cachedFailure = outcomes.get(key);
@@ -114,11 +114,11 @@ export async function chooseContainerSetup(
     // A timeout is not cached, because the machine may only have been busy.
     if ('timedOut' in result) return failure;
     outcomes.set(key, failure ?? '');
-    isChanged = true;
+    hasNewOutcomes = true;
     return failure;
   });
   if ('missing' in searchResult) return searchResult;
-  if (isChanged) await writeOutcomes(disk, path, machineFingerprint, outcomes);
+  if (hasNewOutcomes) await writeOutcomes(disk, path, machineFingerprint, outcomes);
   const { placement, ociRuntime, failures, missingForMachine } = searchResult;
   if (missingForMachine.length > 0) onUnavailable('host access to pod IPs');
   for (const failure of failures) onUnavailable(`the ${failure.ociRuntime} runtime`);

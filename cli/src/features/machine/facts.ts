@@ -24,7 +24,7 @@ export type MachineFacts =
       /** The existing cluster was made with the process runtime. */
       readonly usesProcessRuntime: boolean;
       /** Whether this user may listen on ports below 1024. */
-      readonly lowPorts: boolean;
+      readonly canUseLowPorts: boolean;
       readonly kubectl: string | undefined;
     };
 
@@ -39,7 +39,7 @@ export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
    * Why the cluster's isolated network has no outbound connectivity. Empty if neither slirp4netns nor pasta
    * is installed.
    */
-  readonly noWayOut: string | undefined;
+  readonly outboundProblem: string | undefined;
   /** Whether nft or iptables is installed. One of them is needed to masquerade the pods' traffic. */
   readonly translatesAddresses: boolean;
   readonly missingForIpv6: readonly string[];
@@ -52,7 +52,7 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
   const cluster = await readCluster(host.world, dataDirectory);
   const previousOptions =
     cluster?.runtime === 'namespace' && cluster.containerRuntimeEndpoint === undefined ? cluster : undefined;
-  const folder = `${await nearestFolder(host, dataDirectory)}/.kubelab-doctor.${host.pid}`;
+  const folder = `${await findExistingAncestor(host, dataDirectory)}/.kubelab-doctor.${host.pid}`;
   try {
     await host.world.disk.makeDirectory(folder, { private: true });
   } catch (error) {
@@ -65,7 +65,7 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
     return {
       containers: await examineContainers(host, folder, previousOptions),
       usesProcessRuntime: cluster?.runtime === 'process' && cluster.containers !== true,
-      lowPorts: await mayListenAt(80),
+      canUseLowPorts: await mayListenAt(80),
       kubectl: await findOnPath(host, 'kubectl'),
     };
   } finally {
@@ -80,13 +80,13 @@ async function examineContainers(
 ): Promise<ContainerFacts | UnmetRequirements> {
   const { world } = host;
   let capabilities: NodeCapabilities | undefined;
-  let noWayOut: string | undefined;
+  let outboundProblem: string | undefined;
   const tryRuntime = async (candidate: RuntimeCandidate) => {
     const inspectNetwork = async (pid: number) => {
-      noWayOut = await startOutboundNetwork(pid, candidate.placement);
+      outboundProblem = await startOutboundNetwork(pid, candidate.placement);
     };
     const extraChecks =
-      candidate.placement === 'machine' ? { terminal: true } : { terminal: true, look: inspectNetwork };
+      candidate.placement === 'machine' ? { terminal: true } : { terminal: true, inspectNetwork: inspectNetwork };
     const result = await selfTest(host, folder, candidate, capabilities === undefined ? extraChecks : {});
     if ('failure' in result) return result.failure;
     capabilities ??= result.abilities;
@@ -107,10 +107,10 @@ async function examineContainers(
   const natPrograms = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
   // For an existing cluster, `detectContainerSupport` tries only the cluster's current placement. The reasons
   // why the host network is unavailable must then be looked up here.
-  const keepsOwnNetwork = host.uid === 0 && previousOptions !== undefined && placement !== 'machine';
+  const staysInIsolatedNetwork = host.uid === 0 && previousOptions !== undefined && placement !== 'machine';
   return {
     ...searchResult,
-    missingForMachine: keepsOwnNetwork
+    missingForMachine: staysInIsolatedNetwork
       ? await unmetRequirements(world, ['machine-network', 'rights'])
       : searchResult.missingForMachine,
     ...capabilities,
@@ -118,7 +118,7 @@ async function examineContainers(
     failures,
     singleId: (await findIdMappings()).single,
     cpuLimitsRequirement: (await systemdScopeFor(currentUser())).limitsRequirement,
-    noWayOut,
+    outboundProblem,
     translatesAddresses: natPrograms.some((path) => path !== undefined),
     missingForIpv6: await unmetRequirements(world, ['ipv6']),
   };
@@ -128,10 +128,10 @@ async function examineContainers(
  * Returns the folder, or the nearest one above it that exists. A new data directory would be on the same file
  * system.
  */
-async function nearestFolder(host: CommandHost, folder: string): Promise<string> {
+async function findExistingAncestor(host: CommandHost, folder: string): Promise<string> {
   return folder === dirname(folder) || (await host.world.disk.exists(folder))
     ? folder
-    : nearestFolder(host, dirname(folder));
+    : findExistingAncestor(host, dirname(folder));
 }
 
 async function mayListenAt(port: number): Promise<boolean> {

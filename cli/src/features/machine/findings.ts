@@ -21,7 +21,7 @@ const failedCheck = (subject: string, text: string, ...advice: string[]): Findin
   advice,
 });
 
-const installNft = 'install nftables (Debian, Ubuntu: sudo apt install nftables)';
+const installNftAdvice = 'install nftables (Debian, Ubuntu: sudo apt install nftables)';
 const placementTexts: Readonly<Record<Placement, string>> = {
   machine: 'in the host network',
   namespaces: 'in an isolated network',
@@ -34,7 +34,7 @@ const placementTexts: Readonly<Record<Placement, string>> = {
  */
 export function findingsOf(facts: MachineFacts): Finding[] {
   if ('unsupported' in facts) return [failedCheck('clusters', 'cannot start here', facts.unsupported)];
-  const { containers, usesProcessRuntime, lowPorts, kubectl } = facts;
+  const { containers, usesProcessRuntime, canUseLowPorts, kubectl } = facts;
   const containerFindings =
     'missing' in containers
       ? [
@@ -65,7 +65,7 @@ export function findingsOf(facts: MachineFacts): Finding[] {
         ];
   return [
     ...containerFindings,
-    lowPorts
+    canUseLowPorts
       ? passedCheck('low ports', 'load balancers and Ingresses can listen on ports 80 and 443')
       : failedCheck(
           'low ports',
@@ -117,9 +117,9 @@ function userFindings({ singleId, userNamespaces, placement }: ContainerFacts): 
 }
 
 function nodeFindings({ conditions, cpuLimitsRequirement, terminalProblem }: ContainerFacts): Finding[] {
-  const limits = conditions.find(({ type }) => type === 'ResourceLimits');
+  const limitsCondition = conditions.find(({ type }) => type === 'ResourceLimits');
   return [
-    limits?.status === 'True'
+    limitsCondition?.status === 'True'
       ? passedCheck('limits', 'CPU, memory and process limits are enforced')
       : failedCheck(
           'limits',
@@ -139,19 +139,19 @@ function nodeFindings({ conditions, cpuLimitsRequirement, terminalProblem }: Con
 function networkFindings(facts: ContainerFacts): Finding[] {
   const {
     conditions,
-    noWayOut: outboundProblem,
+    outboundProblem: outboundProblem,
     translatesAddresses,
     missingForIpv6,
     missingForMachine,
     placement,
   } = facts;
   const policies = conditions.find(({ type }) => type === packetFilterCondition);
-  const installUserNetworking = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
+  const userNetworkingAdvice = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
   const nftAdvice = policies?.message.includes('the kernel lacks')
     ? 'use a kernel with CONFIG_NF_TABLES_IPV4, CONFIG_NF_TABLES_INET and CONFIG_NFT_CT'
-    : installNft;
+    : installNftAdvice;
   const outboundAdvice = [
-    ...(outboundProblem === undefined ? [] : [outboundProblem || installUserNetworking]),
+    ...(outboundProblem === undefined ? [] : [outboundProblem || userNetworkingAdvice]),
     ...(translatesAddresses ? [] : [nftAdvice]),
   ];
   const reached =

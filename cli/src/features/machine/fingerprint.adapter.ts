@@ -49,7 +49,7 @@ export function computeFingerprint(host: Pick<CommandHost, 'root' | 'node' | 've
   });
   const facts = [
     [host.version, release(), version(), arch(), real],
-    files.map((path) => [path, identityOf(path)]),
+    files.map((path) => [path, readFileStamp(path)]),
     settings.map(readLines),
     readLines('/proc/self/status').filter((line) => privilegeFields.test(line)),
     mounts,
@@ -58,7 +58,7 @@ export function computeFingerprint(host: Pick<CommandHost, 'root' | 'node' | 've
 }
 
 /** Package managers preserve a file's mtime, so its ctime is included too. */
-function identityOf(path: string): number[] {
+function readFileStamp(path: string): number[] {
   try {
     const { size, mtimeMs, ctimeMs } = statSync(path);
     return [size, mtimeMs, ctimeMs];

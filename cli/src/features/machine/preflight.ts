@@ -1,6 +1,6 @@
 // The checks that `kubelab up` runs before it starts any component.
 
-import { nodeNames, unmetRequirements } from '@kubelab/kubelet';
+import { nodeResourceNames, unmetRequirements } from '@kubelab/kubelet';
 import {
   type ClusterOptions,
   clusterPaths,
@@ -180,7 +180,7 @@ export async function requireUnusedPodRange(world: World, cluster: ClusterOption
   // This cluster's own interfaces remain if it was killed, and are not a conflict.
   const clusterBridges = Array.from(
     { length: nodesMax },
-    (_, index) => nodeNames(`${cluster.dataDirectory}/node-${index + 1}`).bridge,
+    (_, index) => nodeResourceNames(`${cluster.dataDirectory}/node-${index + 1}`).bridge,
   );
   if (cluster.nodes > 0 && devices.some((device) => !clusterBridges.includes(device)))
     throw new UsageError(

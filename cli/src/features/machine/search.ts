@@ -45,35 +45,35 @@ export interface UnmetRequirements {
  * placement to try. It is undefined when root creates a new cluster, which may use any placement.
  */
 export async function findWorkingRuntime(
-  machine: MachineChecks,
+  checks: MachineChecks,
   fixedPlacement: Placement | undefined,
 ): Promise<WorkingRuntime | UnmetRequirements> {
-  const network = (fixedPlacement ?? 'machine') === 'machine' ? await machine.missingForNetwork() : [];
+  const missingForNetwork = (fixedPlacement ?? 'machine') === 'machine' ? await checks.missingForNetwork() : [];
   if (fixedPlacement !== undefined)
-    return network.length > 0 ? { missing: network } : searchRuntimes(machine, fixedPlacement, []);
-  const rootResult = await searchRuntimes(machine, network.length === 0 ? 'machine' : 'namespaces', network);
+    return missingForNetwork.length > 0 ? { missing: missingForNetwork } : searchRuntimes(checks, fixedPlacement, []);
+  const rootResult = await searchRuntimes(checks, missingForNetwork.length === 0 ? 'machine' : 'namespaces', missingForNetwork);
   if (!('missing' in rootResult)) return rootResult;
-  const userNamespaceResult = await searchRuntimes(machine, 'user-namespace', rootResult.missing);
+  const userNamespaceResult = await searchRuntimes(checks, 'user-namespace', rootResult.missing);
   if (!('missing' in userNamespaceResult)) return userNamespaceResult;
   const [firstExtra = '', ...otherExtras] = userNamespaceResult.missing.filter((line) => !rootResult.missing.includes(line));
   return { missing: firstExtra === '' ? rootResult.missing : [...rootResult.missing, `or else ${firstExtra}`, ...otherExtras] };
 }
 
 async function searchRuntimes(
-  machine: MachineChecks,
+  checks: MachineChecks,
   placement: Placement,
   missingForMachine: readonly string[],
 ): Promise<WorkingRuntime | UnmetRequirements> {
   const failures: RuntimeFailure[] = [];
-  for (const ociRuntime of machine.ociRuntimes) {
-    const reason = await machine.selfTest({ placement, ociRuntime });
+  for (const ociRuntime of checks.ociRuntimes) {
+    const reason = await checks.selfTest({ placement, ociRuntime });
     if (reason === undefined) return { placement, ociRuntime, failures, missingForMachine };
     // Without the privileges, no other runtime would work.
-    const missing = failures.length === 0 ? await machine.missingPrivileges(placement) : [];
+    const missing = failures.length === 0 ? await checks.missingPrivileges(placement) : [];
     if (missing.length > 0) return { missing };
     failures.push({ ociRuntime, reason });
   }
-  return { missing: [`a test container to start, but ${failuresText(failures)}; ${machine.advice}`] };
+  return { missing: [`a test container to start, but ${failuresText(failures)}; ${checks.advice}`] };
 }
 
 /** For example `crun and runc failed (no space left); built-in failed (exit code 1)`. */

@@ -3,7 +3,7 @@ import { type NodeCapabilities, selfTestContainers } from '@kubelab/kubelet';
 import type { OciRuntimeName } from '@kubelab/supervisor/cluster';
 import { LoadAwareDeadline } from '@kubelab/supervisor/control';
 import {
-  lastLine,
+  readLastOutputLine,
   podsCgroupRoot,
   removeStaleCgroup,
   removeContainerFiles,
@@ -33,7 +33,7 @@ export type SelfTestResult =
 export interface ExtraChecks {
   readonly terminal?: boolean;
   /** Called after a successful self-test, with the pid of a process in the self-test's network namespace. */
-  readonly look?: (pid: number) => Promise<void>;
+  readonly inspectNetwork?: (pid: number) => Promise<void>;
 }
 
 /**
@@ -70,7 +70,7 @@ async function spawnSelfTest(
   host: CommandHost,
   dataDirectory: string,
   { placement, ociRuntime }: RuntimeCandidate,
-  { terminal = false, look }: ExtraChecks,
+  { terminal = false, inspectNetwork }: ExtraChecks,
 ): Promise<SelfTestResult> {
   const outputPath = `${dataDirectory}/output`;
   const command = ['prove', ociRuntime, ...(terminal ? ['--terminal'] : [])];
@@ -79,8 +79,8 @@ async function spawnSelfTest(
   const childExit = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
   try {
     const result = await Promise.race([waitForResult(host, child), childExit]);
-    if (result === undefined) return { failure: await lastLine(host, outputPath) };
-    if ('abilities' in result) await look?.(child.pid ?? 0);
+    if (result === undefined) return { failure: await readLastOutputLine(host, outputPath) };
+    if ('abilities' in result) await inspectNetwork?.(child.pid ?? 0);
     return result;
   } finally {
     // Prefers a normal exit to SIGKILL: the child then waits until all processes inside are gone.

@@ -1,5 +1,5 @@
 import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
-import { type Instances, pickInstances } from '@kubelab/supervisor/containers';
+import { type InstanceOptions, pickInstances } from '@kubelab/supervisor/containers';
 import { withoutKinds } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
@@ -21,7 +21,7 @@ export interface TopologyChoices {
 export async function selectInstances(
   host: CommandHost,
   { nodes, members, without = [], config }: TopologyChoices,
-): Promise<Instances> {
+): Promise<InstanceOptions> {
   const plain = { nodes: nodes ?? defaultNodes, members: members ?? defaultMembers, containers: true };
   if (config === undefined) return pickInstances(withoutKinds(plain, without));
   if (nodes !== undefined || members !== undefined)

@@ -92,8 +92,8 @@ function parseInstances(
   const isList = node.is === 'list' && takes !== undefined;
   const count = isList ? node.items.length : node.is === 'scalar' ? node.value : undefined;
   if (typeof count !== 'number' || !Number.isInteger(count) || count < min || count > max) {
-    const orList = takes === undefined ? '' : ', or a list of that length';
-    throw errorAt(node, `${configField} must be a number from ${min} to ${max}${orList}`);
+    const listHint = takes === undefined ? '' : ', or a list of that length';
+    throw errorAt(node, `${configField} must be a number from ${min} to ${max}${listHint}`);
   }
   if (!isList) return Array.from({ length: count }, () => ({}));
   return node.items.map((item) =>

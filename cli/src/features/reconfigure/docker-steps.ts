@@ -30,13 +30,13 @@ import {
 import { NoSupervisor } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { isListening, isRunning } from '../../cluster/running-cluster.js';
+import { isClusterListening, isSupervisorRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { copyOwnership } from '../../host/owner.adapter.js';
 import { mountPoint } from '../../host/shared-directory.js';
 import { CheckoutFiles } from '../compose/checkout-files.js';
 import {
-  machineCopyInContainer,
+  hostComposeMountPath,
   noPendingWork,
   type PendingDockerWork,
   pendingWorkPath,
@@ -70,7 +70,7 @@ export interface ContainerPaths {
 
 const defaultPaths: ContainerPaths = {
   checkout: mountPoint,
-  machineCopy: machineCopyInContainer,
+  machineCopy: hostComposeMountPath,
   mountInfo: '/proc/self/mountinfo',
 };
 
@@ -139,7 +139,7 @@ export class DockerSteps {
    * Requests a change, and returns the instances that it concerns. The file of pending Docker work is written
    * first, because this command can be killed at any moment.
    */
-  async noting(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
+  async requestChange(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
     const earlierWork = await readPendingWork(this.#host.world, this.#paths.machineCopy);
     if (earlierWork === undefined) await this.#writePendingWork(noPendingWork);
     try {
@@ -184,13 +184,13 @@ export class DockerSteps {
    * Like `startJoining`, but for a change that was interrupted. Meanwhile Compose may have been stopped, or
    * started without the topology file.
    */
-  async interrupted(resume: string): Promise<boolean> {
+  async resumeInterrupted(resume: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);
     const { active, removed: remove } = parseTopologyServices(
       this.#fileTopology,
       await this.#checkout.readTopologyFile(),
     );
-    if (!(await isListening(this.#host.world, this.#knownCluster)))
+    if (!(await isClusterListening(this.#host.world, this.#knownCluster)))
       return this.#writeSteps({ start: [], remove }, resume, { startsAll: true });
     const baseServices = serviceNames(topologyOfFile(this.#fileTopology));
     const addedServices = active.filter((name) => start.includes(name) || !baseServices.includes(name));
@@ -222,13 +222,13 @@ export class DockerSteps {
     const { machineCopy } = this.#paths;
     const cluster = await this.#readStoredCluster();
     const previousServices = parseTopologyServices(this.#fileTopology, await this.#checkout.readTopologyFile());
-    const now = serviceNames(topologyOfFile({ ...this.#fileTopology, ...pickInstances(cluster) }));
+    const newServices = serviceNames(topologyOfFile({ ...this.#fileTopology, ...pickInstances(cluster) }));
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
     const pending = withDifference(
       { start: [...pendingStarts, ...toStart(cluster)], remove },
-      { oldServices: previousServices.active, now },
+      { oldServices: previousServices.active, newServices },
     );
     await this.#writePendingWork(pending);
     await this.#checkout.writeTopologyFile(topologyFile(this.#fileTopology, cluster, previousServices));
@@ -252,7 +252,7 @@ export class DockerSteps {
     if (pending.remove.length > 0) terminal.progress(`Docker removes ${pending.remove.join(', ')}`);
     if (pending.start.length > 0) terminal.progress(`Docker starts ${pending.start.join(', ')}`);
     if (startsAll) terminal.progress('Docker starts the cluster');
-    const files = await this.#checkout.neededInShell();
+    const files = await this.#checkout.requiredComposeFileValue();
     const steps = [...(files === undefined ? [] : [`files ${files}`]), ...commands, `resume ${resume}`];
     await this.#checkout.write(env.KUBELAB_STEPS ?? '', `${steps.join('\n')}\n`);
     return true;
@@ -274,7 +274,7 @@ export class DockerSteps {
   }
 
   #waitForSupervisor(withinMs: number): Promise<boolean> {
-    return this.#waitFor(() => isRunning(this.#host.world, this.#knownCluster), withinMs);
+    return this.#waitFor(() => isSupervisorRunning(this.#host.world, this.#knownCluster), withinMs);
   }
 
   async #waitFor(condition: () => Promise<boolean>, withinMs: number): Promise<boolean> {

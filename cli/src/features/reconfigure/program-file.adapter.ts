@@ -19,22 +19,22 @@ export interface ProgramFile {
   allowsOthers(use: 'read' | 'execute'): boolean;
 }
 
-const isAllowed = (path: string, mode: number) =>
+const hasAccess = (path: string, mode: number) =>
   access(path, mode).then(
     () => true,
     () => false,
   );
 
 export async function inspectFile(path: string): Promise<ProgramFile | 'missing' | 'noFile' | 'unreadable'> {
-  if (!(await isAllowed(path, constants.F_OK))) return 'missing';
+  if (!(await hasAccess(path, constants.F_OK))) return 'missing';
   const status = await stat(path);
   if (!status.isFile()) return 'noFile';
-  if (!(await isAllowed(path, constants.R_OK))) return 'unreadable';
+  if (!(await hasAccess(path, constants.R_OK))) return 'unreadable';
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(4), 0, 4, 0).finally(() => file.close());
   return {
     format: formats.find(([, magicPattern]) => magicPattern.test(buffer.toString('hex')))?.[0],
-    isExecutable: await isAllowed(path, constants.X_OK),
+    isExecutable: await hasAccess(path, constants.X_OK),
     allowsOthers: (use) => (status.mode & (use === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
   };
 }

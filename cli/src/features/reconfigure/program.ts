@@ -36,11 +36,11 @@ export async function checkProgram(
   kind: string,
   { path }: Program,
 ): Promise<void> {
-  const problem = kindMismatch(kind, path) ?? (await findFileProblem(path, containers === true));
+  const problem = findKindMismatch(kind, path) ?? (await findFileProblem(path, containers === true));
   if (problem !== undefined) throw new UsageError(problem, 2);
 }
 
-function kindMismatch(kind: string, path: string): string | undefined {
+function findKindMismatch(kind: string, path: string): string | undefined {
   const [name, expectedKind] = kubernetesPrograms.find(([prefix]) => basename(path).startsWith(prefix)) ?? [];
   if (name === undefined || expectedKind === kind || isNodeScript(path)) return undefined;
   return expectedKind === undefined

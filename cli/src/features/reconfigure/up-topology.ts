@@ -1,6 +1,6 @@
 import { type ClusterOptions, defaultNodes, nodesMax } from '@kubelab/supervisor/cluster';
 import {
-  namesIn,
+  instanceNames,
   resizedNumbers,
   type TopologyOptions,
   withNumbers,
@@ -36,21 +36,21 @@ export async function chooseTopology(
   if (parsedConfig !== undefined) {
     if (nodes !== undefined && parsedConfig.instances.kubelet !== undefined)
       throw new UsageError('--nodes cannot be used if the --config file sets nodes', 2);
-    const etcdFolders = namesIn(topology, 'etcd-raft').map((name) => `${previousOptions?.dataDirectory}/${name}`);
+    const etcdFolders = instanceNames(topology, 'etcd-raft').map((name) => `${previousOptions?.dataDirectory}/${name}`);
     const hasRun =
       previousOptions !== undefined &&
       (await Promise.all(etcdFolders.map((path) => world.disk.exists(path)))).includes(true);
     // If --nodes is given, keep the existing nodes here. Otherwise the config file would reset them to the
     // default count.
-    const existingNodes = namesIn(topology, 'kubelet').map((name) => topology.own?.[name] ?? {});
+    const existingNodes = instanceNames(topology, 'kubelet').map((name) => topology.own?.[name] ?? {});
     const instances =
       nodes === undefined ? parsedConfig.instances : { ...parsedConfig.instances, kubelet: existingNodes };
     topology = withConfig(topology, { ...parsedConfig, instances }, hasRun);
   }
   if (nodes !== undefined && nodes !== topology.nodes) {
     // An out-of-range node count is passed through unchanged, and the preflight checks reject it later.
-    const isPlain = topology.numbers?.kubelet === undefined || nodes > nodesMax;
-    topology = isPlain
+    const setsCountOnly = topology.numbers?.kubelet === undefined || nodes > nodesMax;
+    topology = setsCountOnly
       ? { ...topology, nodes }
       : withNumbers(topology, 'kubelet', resizedNumbers(topology, 'kubelet', nodes));
   }

@@ -40,17 +40,17 @@ function withInstances<T extends TopologyOptions>(
   const existingNumbers = hasRunBefore ? instanceNumbers(cluster, kind) : [];
   const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
-  const leaving = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
+  const leavingNumbers = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
-  let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leaving]);
-  for (const number of leaving) updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
+  let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leavingNumbers]);
+  for (const number of leavingNumbers) updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {
     const [oldSettings = {}, settings = {}] = [cluster.own?.[instanceName(number)], desiredInstances[index]];
-    const joins =
+    const isJoining =
       kind === 'kubelet'
         ? [oldSettings, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
         : kind === 'etcd-raft' && hasRunBefore && !existingNumbers.includes(number);
-    const phase = oldSettings.phase ?? (joins ? 'joining' : undefined);
+    const phase = oldSettings.phase ?? (isJoining ? 'joining' : undefined);
     updatedCluster = withPhase(
       withSettings(updatedCluster, instanceName(number), oldSettings.joins ? { ...settings, joins: true } : settings),
       instanceName(number),

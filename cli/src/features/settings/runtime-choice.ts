@@ -28,11 +28,11 @@ export async function resolveRuntime(
   if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
   const containerSupport = await machine.checkContainers(chosen);
   if (!('missing' in containerSupport)) return { ...chosen, ...containerSupport, runtime: 'namespace' };
-  const needs = containerSupport.missing.join('; ');
+  const missingText = containerSupport.missing.join('; ');
   const alternative = cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(
-      `--runtime namespace needs ${needs}. ${alternative} works without it (docs/tasks/runtimes.md)`,
+      `--runtime namespace needs ${missingText}. ${alternative} works without it (docs/tasks/runtimes.md)`,
     );
   machine.onUnavailable('containers (pods run as host processes)');
   return { runtime: 'process' };

@@ -4,7 +4,7 @@ import type { IgnoreRule } from './ignores.js';
 import { StableNames } from './names.js';
 import { State } from './state.js';
 
-const isCount = (difference: Difference) => difference.in === 'creations' || difference.in === 'deletions';
+const isCountDifference = (difference: Difference) => difference.in === 'creations' || difference.in === 'deletions';
 
 /**
  * Whether the difference only shows that a Deployment reverted to an earlier spec and then returned to the
@@ -12,7 +12,7 @@ const isCount = (difference: Difference) => difference.in === 'creations' || dif
  * template is still detected, because it creates another ReplicaSet.
  */
 function isRolloutHistory(difference: Difference): boolean {
-  return isCount(difference)
+  return isCountDifference(difference)
     ? /^pods\/\S+ of replicasets\.apps\//.test(difference.object)
     : difference.path.startsWith('.metadata.annotations.deployment.kubernetes.io/');
 }
@@ -47,7 +47,7 @@ export class Baseline {
       return allDifferences.filter(
         (difference) =>
           !isRolloutHistory(difference) &&
-          (!isCount(difference) || this.stateAt(plan.step)?.counts(difference.object).existence !== 0),
+          (!isCountDifference(difference) || this.stateAt(plan.step)?.counts(difference.object).existence !== 0),
       );
     if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return allDifferences;
     // The operator's watch missed an intermediate state, so the operator may rightly have skipped the work
@@ -55,7 +55,7 @@ export class Baseline {
     const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });
     const differencesFrom = (baselineStep: number) =>
       compareCheckpoints(this.checkpointsAt(baselineStep).map(withoutPreviousStage), withoutPreviousStage(actualCheckpoint));
-    const endDifferences = differencesFrom(step).filter((difference) => !isCount(difference));
+    const endDifferences = differencesFrom(step).filter((difference) => !isCountDifference(difference));
     if (!this.isRestored(plan.trigger.object, plan)) return endDifferences;
     const preFaultDifferences = differencesFrom(plan.step - 1);
     return endDifferences.filter(({ object, path }) =>

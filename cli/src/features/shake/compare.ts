@@ -19,7 +19,7 @@ const shownLengthMax = 100;
  */
 const distinctiveString = /^"(?![\d.]+")[^"]{6}/;
 
-function isConstant(values: readonly unknown[]): boolean {
+function allEqual(values: readonly unknown[]): boolean {
   return values.every((value) => value === values[0]);
 }
 
@@ -39,7 +39,7 @@ export function compareCheckpoints(references: readonly Checkpoint[], actual: Ch
   const referenceStates = references.map(({ now }) => now);
   const labels = labelsOf([...referenceStates, actual.now]);
   const comparableLabels = labels.filter((label) =>
-    isConstant([...referenceStates, actual.now].map((state) => state.counts(label).existence)),
+    allEqual([...referenceStates, actual.now].map((state) => state.counts(label).existence)),
   );
   return [
     ...labels.flatMap((label) => compareCounts(referenceStates, actual.now, label)),
@@ -53,7 +53,7 @@ function compareCounts(referenceStates: readonly State[], actual: State, object:
   for (const name of countNames) {
     const counts = referenceStates.map((state) => state.counts(object)[name]);
     const [expectedCount, actualCount] = [counts[0] ?? 0, actual.counts(object)[name]];
-    if (!isConstant(counts) || actualCount === expectedCount) continue;
+    if (!allEqual(counts) || actualCount === expectedCount) continue;
     return [{ in: name, object, path: '', text: `${object} ${countText(name, { expectedCount, actualCount })}` }];
   }
   return [];
@@ -79,11 +79,11 @@ function compareFields(referenceStates: readonly State[], actual: State, object:
     const values = referenceStates.map((state) => state.fields(object).get(path));
     const actualValue = actual.fields(object).get(path);
     if (values.includes(actualValue)) return [];
-    if (!isConstant(values) && actualValue !== undefined) return [];
+    if (!allEqual(values) && actualValue !== undefined) return [];
     if (values[0] === undefined && randomPathPrefixes.some((prefix) => path.startsWith(prefix))) return [];
     const isSecret = object.startsWith('secrets/') && path.startsWith('.data.');
     const text =
-      isSecret || !isConstant(values)
+      isSecret || !allEqual(values)
         ? `${actualValue === undefined ? 'is absent' : 'has another value'}`
         : `is ${excerpt(actualValue, values[0])} instead of ${excerpt(values[0], actualValue)}`;
     return [{ in: 'field', object, path, text: `${object} ${path} ${text}` }];
@@ -102,7 +102,7 @@ function excerpt(value: string | undefined, other = ''): string {
 }
 
 interface FieldLocation {
-  readonly moment: keyof Checkpoint;
+  readonly stateKey: keyof Checkpoint;
   readonly object: string;
   readonly path: string;
 }
@@ -117,23 +117,23 @@ function compareRandomValues(
   actual: Checkpoint,
   labels: readonly string[],
 ): Difference[] {
-  const valueAt = (run: Checkpoint, { moment, object, path }: FieldLocation) =>
-    run[moment].fields(object).get(path);
-  const locations = (['before', 'now'] as const).flatMap((moment) =>
-    labels.flatMap((object) => pathsOf([actual[moment]], object).map((path) => ({ moment, object, path }))),
+  const valueAt = (run: Checkpoint, { stateKey, object, path }: FieldLocation) =>
+    run[stateKey].fields(object).get(path);
+  const locations = (['before', 'now'] as const).flatMap((stateKey) =>
+    labels.flatMap((object) => pathsOf([actual[stateKey]], object).map((path) => ({ stateKey, object, path }))),
   );
   const firstLocations = new Map<string, FieldLocation>();
   const differences: Difference[] = [];
   for (const location of locations) {
     const values = references.map((run) => valueAt(run, location) ?? '');
-    if (isConstant(values) || !values.every((value) => distinctiveString.test(value))) continue;
+    if (allEqual(values) || !values.every((value) => distinctiveString.test(value))) continue;
     const key = values.join('\n');
     const firstLocation = firstLocations.get(key) ?? location;
     firstLocations.set(key, firstLocation);
-    if (location.moment === 'before' || valueAt(actual, firstLocation) === valueAt(actual, location)) continue;
+    if (location.stateKey === 'before' || valueAt(actual, firstLocation) === valueAt(actual, location)) continue;
     const { object, path } = location;
     const text =
-      firstLocation.moment === 'before'
+      firstLocation.stateKey === 'before'
         ? 'has a new value; without faults it keeps the value from the previous step'
         : `differs from ${firstLocation.object} ${firstLocation.path}; without faults they are equal`;
     differences.push({ in: 'match', object, path, text: `${object} ${path} ${text}` });
@@ -144,10 +144,10 @@ function compareRandomValues(
 /** Names the counts and fields in which the states differ from each other. */
 export function varyingFields(states: readonly State[]): string[] {
   return labelsOf(states).flatMap((label) => {
-    const count = countNames.find((name) => !isConstant(states.map((state) => state.counts(label)[name])));
+    const count = countNames.find((name) => !allEqual(states.map((state) => state.counts(label)[name])));
     if (count === 'existence') return [`${label} (existence)`];
     const paths = pathsOf(states, label).filter(
-      (path) => !isConstant(states.map((state) => state.fields(label).get(path))),
+      (path) => !allEqual(states.map((state) => state.fields(label).get(path))),
     );
     return [...(count === undefined ? [] : [`(${count})`]), ...paths].map((part) => `${label} ${part}`);
   });

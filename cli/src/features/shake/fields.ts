@@ -9,10 +9,10 @@ export type Leaf = readonly [path: string, value: unknown];
  * (`.status.conditions[Ready].status`); items without one share a path (`.metadata.finalizers[]`). So the
  * order of a list does not count, and null, an empty list and an empty map equal an absent field.
  */
-export function leavesOf(object: unknown, ignored: readonly RegExp[]): Leaf[] {
+export function leavesOf(object: unknown, ignoredPaths: readonly RegExp[]): Leaf[] {
   const leaves: Leaf[] = [];
   const visit = (path: string, value: unknown): void => {
-    if (value === null || value === undefined || ignored.some((pattern) => pattern.test(path))) return;
+    if (value === null || value === undefined || ignoredPaths.some((pattern) => pattern.test(path))) return;
     if (Array.isArray(value)) for (const item of value) visit(`${path}[${itemName(item)}]`, item);
     else if (isObject(value))
       for (const [name, field] of Object.entries(value)) visit(`${path}.${name}`, field);
@@ -28,10 +28,10 @@ function itemName(item: unknown): string {
 }
 
 /** Returns the paths whose values differ between two versions of an object. */
-export function changedPaths(before: unknown, after: unknown, ignored: readonly RegExp[]): string[] {
+export function changedPaths(before: unknown, after: unknown, ignoredPaths: readonly RegExp[]): string[] {
   const [oldValues, newValues] = [
-    valuesByPath(leavesOf(before, ignored)),
-    valuesByPath(leavesOf(after, ignored)),
+    valuesByPath(leavesOf(before, ignoredPaths)),
+    valuesByPath(leavesOf(after, ignoredPaths)),
   ];
   return [...new Set([...oldValues.keys(), ...newValues.keys()])].filter(
     (path) => oldValues.get(path) !== newValues.get(path),

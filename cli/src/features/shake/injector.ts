@@ -34,7 +34,7 @@ export class Injector {
   readonly #dependencies: InjectorDependencies;
   readonly #faultHandles: ApiFaultHandle[] = [];
   #hasBegun = false;
-  #occurrences = 0;
+  #triggerMatches = 0;
   #heldResource = '';
 
   constructor(plan: Plan, dependencies: InjectorDependencies) {
@@ -79,8 +79,8 @@ export class Injector {
         (entry) => entry.is === 'change' && entry.step === from && entry.target.resource === resource,
       );
       if (change?.is !== 'change') return false;
-      const moment = `${side} ${change.type} ${keyOf(change.target)} in step ${from}`;
-      this.#beginLastingFault(`the operator is killed; its next list shows ${resource} as they were ${moment}`);
+      const snapshotText = `${side} ${change.type} ${keyOf(change.target)} in step ${from}`;
+      this.#beginLastingFault(`the operator is killed; its next list shows ${resource} as they were ${snapshotText}`);
       this.#addApiFault({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
       this.#addApiFault({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
     } else this.#beginFault('the operator is killed while idle');
@@ -90,8 +90,8 @@ export class Injector {
 
   beforeRequest(request: ObservedRequest, target: ObjectIdentity): void {
     const action = actionOf(request);
-    if (this.plan.kind !== 'fail' || request.dryRun || !this.#matches(action, target)) return;
-    if (this.#occurrences + 1 !== this.plan.trigger.occurrence) return;
+    if (this.plan.kind !== 'fail' || request.dryRun || !this.#matchesTrigger(action, target)) return;
+    if (this.#triggerMatches + 1 !== this.plan.trigger.occurrence) return;
     this.#beginFault('the apiserver refuses the next write');
     const resource =
       request.subresource === '' ? target.resource : `${target.resource}/${request.subresource}`;
@@ -133,7 +133,7 @@ export class Injector {
     return !this.#hasBegun && this.#dependencies.recorder.step === this.plan.step;
   }
 
-  #matches(action: string, target: ObjectIdentity): boolean {
+  #matchesTrigger(action: string, target: ObjectIdentity): boolean {
     const { plan } = this;
     return (
       this.#isDue() &&
@@ -144,9 +144,9 @@ export class Injector {
   }
 
   #reachesTrigger(action: string, target: ObjectIdentity): boolean {
-    if (!this.#matches(action, target)) return false;
-    this.#occurrences += 1;
-    return 'trigger' in this.plan && this.#occurrences === this.plan.trigger.occurrence;
+    if (!this.#matchesTrigger(action, target)) return false;
+    this.#triggerMatches += 1;
+    return 'trigger' in this.plan && this.#triggerMatches === this.plan.trigger.occurrence;
   }
 
   #beginFault(text: string): void {

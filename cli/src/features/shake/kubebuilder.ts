@@ -55,11 +55,11 @@ async function readDocuments(disk: Disk, file: string): Promise<readonly unknown
  */
 async function readCrdPatches(disk: Disk, folder: string): Promise<KubeObject[]> {
   const [kustomization] = await readDocuments(disk, join(folder, 'kustomization.yaml'));
-  const listed: unknown[] = isObject(kustomization)
+  const patchLists: unknown[] = isObject(kustomization)
     ? [kustomization.patches, kustomization.patchesStrategicMerge]
     : [];
   const patches: KubeObject[] = [];
-  for (const item of listed.flat()) {
+  for (const item of patchLists.flat()) {
     const path = isObject(item) ? item.path : item;
     if (typeof path === 'string' && !path.includes('\n'))
       patches.push(...(await readDocuments(disk, join(folder, path))).filter(isCrd));

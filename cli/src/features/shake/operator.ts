@@ -33,11 +33,11 @@ export class Operator {
   constructor(options: OperatorOptions, kubeconfig: string, { placeholders, env }: OperatorEnvironment) {
     const placeholderValues: OperatorEnvironment['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
     // Unsets these variables. If kubelab runs in a pod, clients would otherwise use that pod's cluster.
-    const inCluster = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
+    const inClusterVariables = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
     this.#options = {
       ...options,
       command: options.command.map((word) => word.replace(/\{[a-z-]+\}/g, (name) => placeholderValues[name] ?? name)),
-      env: { PYTHONUNBUFFERED: '1', ...options.env, ...inCluster, ...env, KUBECONFIG: kubeconfig },
+      env: { PYTHONUNBUFFERED: '1', ...options.env, ...inClusterVariables, ...env, KUBECONFIG: kubeconfig },
     };
   }
 

@@ -39,8 +39,8 @@ export function parsePlan(text: string): Plan | undefined {
   const [, stepText, fault = ''] = /^step (\d+): (.+)$/.exec(text) ?? [];
   const step = Number(stepText);
   if (fault === 'restart' || (fault === 'down' && step > 0)) return { step, kind: fault };
-  const [, lagging] = /^lag ([a-z0-9.-]+)$/.exec(fault) ?? [];
-  if (lagging !== undefined) return { step, kind: 'lag', resource: lagging };
+  const [, laggingResource] = /^lag ([a-z0-9.-]+)$/.exec(fault) ?? [];
+  if (laggingResource !== undefined) return { step, kind: 'lag', resource: laggingResource };
   const [, resource = '', side, from] = /^stale ([a-z0-9.-]+) from (\w+) step (\d+)$/.exec(fault) ?? [];
   if ((side === 'before' || side === 'after') && Number(from) <= step)
     return { step, kind: 'stale', resource, side, from: Number(from) };

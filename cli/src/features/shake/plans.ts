@@ -83,18 +83,18 @@ function plansForUndoneChanges(
   step: number,
   events: readonly Trigger[],
 ): Plan[] {
-  const inputs = entries.filter((entry) => entry.is === 'input');
-  return inputs
+  const scenarioInputs = entries.filter((entry) => entry.is === 'input');
+  return scenarioInputs
     .filter((input) => input.step === step)
     .flatMap(({ target }): Plan[] => {
       const label = baseline.stableNames.label(target);
       const trigger = events.find(({ object }) => object === label);
       const isDeleted = baseline.stateAt(step)?.counts(label).existence === 0;
-      const until = inputs.find(
-        (later) =>
-          later.step > step &&
-          baseline.stableNames.label(later.target) === label &&
-          (isDeleted || baseline.isRestored(label, { step, until: later.step })),
+      const until = scenarioInputs.find(
+        (laterInput) =>
+          laterInput.step > step &&
+          baseline.stableNames.label(laterInput.target) === label &&
+          (isDeleted || baseline.isRestored(label, { step, until: laterInput.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];
       // Never withhold watch events across a stage that deletes an object. The operator would not remove its

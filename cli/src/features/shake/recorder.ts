@@ -77,12 +77,12 @@ export class Recorder {
   recordChange({ type, resource, object, revision }: StoreChange): void {
     this.#revision = revision;
     const target = this.identityOf(resource, object);
-    const ignored = ignoredFieldsOf(this.#ignores, target);
-    if (ignored === 'all') return;
+    const ignoredFields = ignoredFieldsOf(this.#ignores, target);
+    if (ignoredFields === 'all') return;
     const previousObject = this.#objects.get(keyOf(target));
     this.#objects.set(keyOf(target), object);
     if (isHeartbeat(resource, object)) return;
-    const paths = type === 'MODIFIED' ? changedPaths(previousObject, object, ignored) : undefined;
+    const paths = type === 'MODIFIED' ? changedPaths(previousObject, object, ignoredFields) : undefined;
     if (paths?.length === 0) return;
     this.add({ is: 'change', type, target, object, revision });
     this.changeCount += 1;
@@ -99,13 +99,13 @@ export class Recorder {
     if (target === undefined) return undefined;
     const { verb, allowsStale } = request;
     const signature = `${actionOf(request)} ${keyOf(target)}`;
-    const lastMs = this.#requestsMs.get(signature);
+    const lastSeenAtMs = this.#requestsMs.get(signature);
     this.#requestsMs.set(signature, this.#nowMs());
-    if (lastMs === undefined) {
+    if (lastSeenAtMs === undefined) {
       this.activityCount += 1;
       if (verb === 'list' || verb === 'watch')
         this.#addEntry({ is: 'read', verb, resource: target.resource, allowsStale });
-    } else if (isWrite(request) && this.#nowMs() - lastMs < busyLoopMs) {
+    } else if (isWrite(request) && this.#nowMs() - lastSeenAtMs < busyLoopMs) {
       this.activityCount += 1;
       this.#countRepeat(target, 'is written without effect');
     }

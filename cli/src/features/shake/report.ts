@@ -14,7 +14,7 @@ export const outputLinesMax = 4;
 export const outputCharactersMax = 150;
 /** A line of a stack trace: indented, or a function's name as Go prints it. */
 export const stackLine = /^\s|^[\w.-]+\/\S+\.\S+$/;
-export const leadingTime = /^\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+(Z|[+-][\d:]+)?\s+/;
+export const leadingTimePattern = /^\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+(Z|[+-][\d:]+)?\s+/;
 
 /**
  * Returns 1 if a bug was found, 130 after Ctrl-C, and 3 if no fault plan passed, which makes the search

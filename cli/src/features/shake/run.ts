@@ -126,7 +126,7 @@ class ScenarioRun {
   }
 
   async run(): Promise<Run> {
-    const stopObserving = apiFaultsOf(this.#cluster).observe(this.#settings.identity.user, this.#observer());
+    const stopObserving = apiFaultsOf(this.#cluster).observe(this.#settings.identity.user, this.#createObserver());
     let differences: readonly Difference[] = [];
     try {
       await followStore(internalsOf(this.#cluster).store, this.#stopped.signal, {
@@ -135,7 +135,7 @@ class ScenarioRun {
       });
       for (const stage of this.#baseline.stages) {
         await this.#runStage(stage);
-        if (this.#isComplete(stage.step)) break;
+        if (this.#shouldStopAfter(stage.step)) break;
       }
     } catch (error) {
       if (!(error instanceof Differs)) throw error;
@@ -157,7 +157,7 @@ class ScenarioRun {
     };
   }
 
-  #observer(): ClientObserver {
+  #createObserver(): ClientObserver {
     return {
       onRequest: (request) => {
         this.#hasEverConnected = true;
@@ -183,7 +183,7 @@ class ScenarioRun {
    * Whether to stop after this stage. Later stages prove nothing if the fault never fired, and cannot be
    * compared with the baseline if the operator skipped a state.
    */
-  #isComplete(step: number): boolean {
+  #shouldStopAfter(step: number): boolean {
     if (this.#injector === undefined || step < this.#injector.plan.step) return false;
     const { plan, hasFired } = this.#injector;
     return !hasFired || (plan.kind === 'miss' && plan.until > plan.step && step >= plan.until);
@@ -224,9 +224,9 @@ class ScenarioRun {
         await this.#tick();
       }
     };
-    const makesServiceAccounts =
+    const createsServiceAccounts =
       this.#injector?.isActive !== true && (await hasDefaultServiceAccount(client, 'kube-public'));
-    for (const change of stepOperations({ client, until, makesServiceAccounts }, step))
+    for (const change of stepOperations({ client, until, createsServiceAccounts }, step))
       this.#recorder.add({ is: 'input', target: await this.#retryOnWebhookFailure(change) });
   }
 
@@ -244,9 +244,9 @@ class ScenarioRun {
         const message = error instanceof ApiError || error instanceof ManifestError ? error.message : '';
         const isRetryable =
           webhookFailure.test(message) || (this.#injector?.hasFired && webhookDenial.test(message));
-        const isLate =
+        const isPastTimeout =
           this.#startingSinceMs === undefined && this.#nowMs() - startMs > this.#settings.timeoutMs;
-        if (!isRetryable || isLate || (!isFirstAttempt && this.#hasTimedOut())) throw error;
+        if (!isRetryable || isPastTimeout || (!isFirstAttempt && this.#hasTimedOut())) throw error;
       }
       if (isFirstAttempt)
         this.#recorder.add({ is: 'note', text: 'a webhook failed the step, so it is retried' });

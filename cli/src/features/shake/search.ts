@@ -162,7 +162,7 @@ class Search {
     try {
       for (let plan = queue.shift(); plan !== undefined && this.#hasTime(share()); plan = queue.shift()) {
         const startMs = this.#tools.nowMs();
-        const [outcome, reason] = await this.#judge(plan);
+        const [outcome, reason] = await this.#testPlan(plan);
         const seconds = this.#secondsSince(startMs);
         this.#results.set(plan, { plan: planText(plan), kind: plan.kind, outcome, seconds, reason });
         const position = `[${this.#results.size}/${this.#plans.length}]`;
@@ -175,7 +175,7 @@ class Search {
     }
   }
 
-  async #judge(plan: Plan): Promise<[Outcome, reason: string]> {
+  async #testPlan(plan: Plan): Promise<[Outcome, reason: string]> {
     const firstRun = await this.#tools.run({ baseline: this.#baseline, plan });
     const [difference] = firstRun.differences;
     if (difference === undefined) return withoutDifference(firstRun);
@@ -218,15 +218,15 @@ class Search {
     const { plan } = shortest;
     const symptom = symptomOf(shortest.run.differences);
     let { steps } = shortest;
-    const needed = [0, shortest.run.lastStep, ...stepsOfPlan(plan)];
-    for (const omitted of steps.filter((step) => !needed.includes(step)).reverse()) {
+    const requiredSteps = [0, shortest.run.lastStep, ...stepsOfPlan(plan)];
+    for (const omittedStep of steps.filter((step) => !requiredSteps.includes(step)).reverse()) {
       if (!this.#hasTime(1)) {
         this.#tools.progress(`No time is left to reproduce '${planText(plan)}' with fewer steps`);
         return;
       }
-      this.#tools.progress(`Trying '${planText(plan)}' without step ${omitted}`);
+      this.#tools.progress(`Trying '${planText(plan)}' without step ${omittedStep}`);
       const baseline = await this.#recordBaseline(
-        this.#options.stages.filter(({ step }) => step !== omitted && steps.includes(step)),
+        this.#options.stages.filter(({ step }) => step !== omittedStep && steps.includes(step)),
       );
       if (findFailedRun(baseline) !== undefined) continue;
       const run = await this.#tools.run({ baseline, plan });

@@ -61,7 +61,7 @@ export class State {
     const group = this.#groups.get(label);
     if (group === undefined) return new Map();
     group.fields ??= valuesByPath(
-      [...group.members.values()].flatMap(({ target, object }) => this.#leaves(target, object)).sort(byValue),
+      [...group.members.values()].flatMap(({ target, object }) => this.#normalizeLeaves(target, object)).sort(byValue),
     );
     return group.fields;
   }
@@ -90,7 +90,7 @@ export class State {
     group.existence = group.members.size;
   }
 
-  #leaves(target: ObjectIdentity, object: KubeObject): Leaf[] {
+  #normalizeLeaves(target: ObjectIdentity, object: KubeObject): Leaf[] {
     const ignored = ignoredFieldsOf(this.#ignores, target);
     if (ignored === 'all') return [];
     return leavesOf(object, ignored).map((leaf) => [

@@ -10,7 +10,7 @@ import {
   type Step,
 } from '@kubelab/chaos-engine/scenario';
 import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
-import { type ApplyTools, applyAll, kindOf } from 'kubelab/for-commands';
+import { type ApplyTools, applyAll, resolveKind } from 'kubelab/for-commands';
 import type { ObjectIdentity } from './contract.js';
 import { resourceOf } from './store-changes.js';
 
@@ -23,7 +23,7 @@ export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<Ob
   if (step.do === 'apply')
     return step.objects.map((object) => async () => {
       await applyAll(tools, [{ object, file: undefined }]);
-      return identityOf(await kindOf(client, object), object.metadata);
+      return identityOf(await resolveKind(client, object), object.metadata);
     });
   const targetNames = step.do === 'delete' ? step.targets : step.do === 'patch' ? [step.target] : [];
   return targetNames.map((name) => async () => {

@@ -32,13 +32,13 @@ interface InitialObjects {
 const fieldAt = (value: unknown, ...path: readonly string[]): unknown =>
   path.reduce((inner: unknown, name) => (isObject(inner) ? inner[name] : undefined), value);
 
-const isAdmission = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConfiguration$/.test(kind);
+const isAdmissionConfig = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConfiguration$/.test(kind);
 
 /** Returns the webhooks of an object that name a Service, and have no certificate in their `caBundle`. */
 function operatorWebhooks(object: KubeObject): object[] {
   const webhooks: unknown[] = isCrd(object)
     ? [fieldAt(object, 'spec', 'conversion', 'webhook')]
-    : [isAdmission(object) ? fieldAt(object, 'webhooks') : []].flat();
+    : [isAdmissionConfig(object) ? fieldAt(object, 'webhooks') : []].flat();
   return webhooks.filter(isObject).filter(({ clientConfig }) => {
     const bundle = Buffer.from(String(fieldAt(clientConfig, 'caBundle') ?? ''), 'base64');
     return isObject(fieldAt(clientConfig, 'service')) && !bundle.includes('CERTIFICATE');
@@ -65,7 +65,7 @@ export async function readWithWebhooks(
   // objects are applied.
   const manifests = (await readManifests(disk, scaffold.manifests, warn))
     .map(({ object }) => object)
-    .sort((a, b) => Number(isAdmission(a)) - Number(isAdmission(b)));
+    .sort((a, b) => Number(isAdmissionConfig(a)) - Number(isAdmissionConfig(b)));
   return [...crds, ...manifests].flatMap(operatorWebhooks).length > 0 ? { crds, manifests } : undefined;
 }
 

@@ -29,7 +29,7 @@ interface Format {
   ): Promise<{ text: string; files: Readonly<Record<string, string>> } | undefined>;
 }
 
-const lab: Format = {
+const labFormat: Format = {
   pattern: 'NAME/lab.yaml that runs in a tab',
   mainFile: (entry) => `${entry}/lab.yaml`,
   read: async (disk, path) => {
@@ -58,8 +58,8 @@ export async function readSiteFiles(disk: Disk, root: string, customFolders: Cus
     for (const name of (await disk.list(join(root, folder))).filter((file) => file.endsWith('.yaml')))
       files.set(`${folder}/${name}`, await readUserFile(disk, join(root, folder, name)));
   const folders = [
-    [builtInFolder('labs'), lab, 'examples/labs'],
-    [customFolders.labs, lab, 'examples/labs'],
+    [builtInFolder('labs'), labFormat, 'examples/labs'],
+    [customFolders.labs, labFormat, 'examples/labs'],
     [builtInFolder('exercises'), exerciseFormat, 'examples/exercises'],
     [customFolders.exercises, exerciseFormat, 'own/exercises'],
   ] as const;
@@ -76,17 +76,17 @@ export async function readSiteFiles(disk: Disk, root: string, customFolders: Cus
 async function readFolder(disk: Disk, folder: string, format: Format): Promise<SiteFile[]> {
   const siteFiles: SiteFile[] = [];
   for (const entry of await disk.list(folder)) {
-    const main = format.mainFile(entry);
-    if (main === undefined || !(await disk.exists(join(folder, main)))) continue;
-    const file = await format.read(disk, join(folder, main));
+    const mainFile = format.mainFile(entry);
+    if (mainFile === undefined || !(await disk.exists(join(folder, mainFile)))) continue;
+    const file = await format.read(disk, join(folder, mainFile));
     if (file === undefined) continue;
     const { text, files } = file;
-    siteFiles.push([main, text]);
+    siteFiles.push([mainFile, text]);
     for (const [name, manifestText] of Object.entries(files)) {
-      const path = posix.join(dirname(main), name);
+      const path = posix.join(dirname(mainFile), name);
       if (path.startsWith('../'))
         throw new UsageError(
-          `${join(folder, main)} applies ${name}; a site publishes only files within ${folder}`,
+          `${join(folder, mainFile)} applies ${name}; a site publishes only files within ${folder}`,
         );
       siteFiles.push([path, manifestText]);
     }

@@ -119,13 +119,13 @@ class SpawnedTree implements ProcessTree {
     let runningPids = this.#runningPids([]);
     if (graceMs > 0) sendSignal(runningPids, 'SIGTERM');
     for (
-      let kills = 0;
-      runningPids.length > 0 && kills < killWaitMsMax / pollMs;
+      let killAttempts = 0;
+      runningPids.length > 0 && killAttempts < killWaitMsMax / pollMs;
       runningPids = this.#runningPids(runningPids)
     ) {
       if (performance.now() >= killAtMs) {
         sendSignal(runningPids, 'SIGKILL');
-        kills += 1;
+        killAttempts += 1;
       }
       await sleep(pollMs);
     }

@@ -97,7 +97,7 @@ export async function waitUntilServing(context: ApplyContext, targets: readonly 
   for (;;) {
     const stillPending: Target[] = [];
     for (const target of pending)
-      if (!(await isServed(context, target, pending.length === 1))) stillPending.push(target);
+      if (!(await isServing(context, target, pending.length === 1))) stillPending.push(target);
     pending = stillPending;
     if (pending.length === 0 || host.world.clock.monotonicMs() >= untilMs)
       return pending.map(({ label }) => label);
@@ -120,7 +120,7 @@ function addressOfService(
   return nodePort === undefined ? undefined : local(nodePort);
 }
 
-async function isServed(
+async function isServing(
   context: ApplyContext,
   { kind, namespace, object }: Target,
   isLastTarget: boolean,
@@ -154,14 +154,14 @@ export function isReady(object: KubeObject): boolean {
   const specFields = isObject(spec) ? spec : {};
   const statusFields = isObject(status) ? status : {};
   const numberOr = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
-  const observed = numberOr(statusFields.observedGeneration, 0) >= (metadata.generation ?? 0);
+  const isGenerationObserved = numberOr(statusFields.observedGeneration, 0) >= (metadata.generation ?? 0);
   switch (kind) {
     case 'Deployment':
     case 'StatefulSet':
     case 'DaemonSet':
       return rolloutStage(object) === 'complete';
     case 'ReplicaSet':
-      return observed && numberOr(statusFields.readyReplicas, 0) >= numberOr(specFields.replicas, 1);
+      return isGenerationObserved && numberOr(statusFields.readyReplicas, 0) >= numberOr(specFields.replicas, 1);
     case 'Pod': {
       const conditions = Array.isArray(statusFields.conditions) ? statusFields.conditions : [];
       return conditions.some(

@@ -1,6 +1,6 @@
 // Decides which proxied connections `kubelab trace` shows.
 
-import { matchesComponent, isOfKind, type MessageRecord } from '@kubelab/telemetry';
+import { matchesComponent, matchesKind, type MessageRecord } from '@kubelab/telemetry';
 import {
   type Connection,
   type ConnectionRecord,
@@ -29,14 +29,14 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
   if (isUpdate && outcome === 'open' && lastHop(connection).stall === undefined) return false;
   // Hide successful connections to DNS, because the DNS server records each query separately.
   if (service === systemServices.dns && !hasFailed(connection) && hidesDns(filter)) return false;
-  const [client = '', ...later] = routeNamesOf(connection);
+  const [client = '', ...laterHops] = routeNamesOf(connection);
   const proxies = hops.map(({ by }) => by);
   const addresses = hops.map(({ source }) => source.replace(/^\[|\]?:\d+$/g, ''));
   const backends = hops.flatMap(({ attempts }) => attempts.flatMap(({ name, address }) => [name, address]));
   return (
     [client, ...proxies, ...addresses].some((name) => matchesComponent(name, filter.from)) &&
-    [...later, ...proxies, ...backends, service].some((name) => matchesComponent(name, filter.to)) &&
-    (filter.kind === undefined || isOfKind(kind, filter.kind)) &&
+    [...laterHops, ...proxies, ...backends, service].some((name) => matchesComponent(name, filter.to)) &&
+    (filter.kind === undefined || matchesKind(kind, filter.kind)) &&
     (filter.about === undefined || isAbout(connection, filter.about))
   );
 }
@@ -46,8 +46,8 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
  * connections, because they would crowd out the other traffic.
  */
 function hidesDns(filter: TraceFilter): boolean {
-  const isPodText = filter.about?.kind.kind === 'Pod' && filter.output === 'text' && filter.to === undefined;
-  return hidesRoutine(isPodText ? { ...filter, about: undefined } : filter);
+  const isTextAboutPod = filter.about?.kind.kind === 'Pod' && filter.output === 'text' && filter.to === undefined;
+  return hidesRoutine(isTextAboutPod ? { ...filter, about: undefined } : filter);
 }
 
 function isAbout({ hops }: Connection, { kind: { kind }, namespace, name }: NamedObject): boolean {

@@ -15,7 +15,7 @@ const receivedMax = 1_000;
 export class LiveMessages {
   readonly #senders = new Map<string, { lastBatch: readonly MessageRecord[]; received: MessageRecord[] }>();
   /**
-   * The records that `lost` has returned. If the sender was only paused, it reports the same messages later,
+   * The records that `takeUnreported` has returned. If the sender was only paused, it reports the same messages later,
    * and those duplicates are dropped.
    */
   readonly #substitutes = new Map<string, MessageCounts>();
@@ -38,14 +38,14 @@ export class LiveMessages {
   }
 
   /** Returns the messages that arrived from a component after its last report. */
-  lost(name: string): MessageRecord[] {
+  takeUnreported(name: string): MessageRecord[] {
     const { lastBatch = [], received = [] } = this.#senders.get(name) ?? {};
     const reported = new MessageCounts();
     for (const record of lastBatch) reported.add(record);
-    const [batchStartMs = 0, lastMs = 0] = [lastBatch[0]?.timeMs, lastBatch.at(-1)?.timeMs];
+    const [batchStartMs = 0, batchEndMs = 0] = [lastBatch[0]?.timeMs, lastBatch.at(-1)?.timeMs];
     const unreported = received
       .splice(0)
-      .filter((record) => record.timeMs >= batchStartMs && !reported.remove(record) && record.timeMs >= lastMs);
+      .filter((record) => record.timeMs >= batchStartMs && !reported.remove(record) && record.timeMs >= batchEndMs);
     const substitutes = new MessageCounts();
     for (const record of unreported) substitutes.add(record);
     this.#substitutes.set(name, substitutes);

@@ -14,11 +14,11 @@ export function mergeLogs(
     ...stored.filter((record) => !isInLog(reporterOf(record), record)),
     ...[...logs.values()].flatMap(({ records }) => records),
   ];
-  const inFlight = new MessageCounts();
-  return inCausalOrder(allRecords).filter((record) => {
+  const inFlightMessages = new MessageCounts();
+  return sortCausally(allRecords).filter((record) => {
     if (isInLog(record.from, record)) return record.direction === 'send';
-    if (record.direction === 'receive') return !inFlight.remove(record);
-    inFlight.add(record);
+    if (record.direction === 'receive') return !inFlightMessages.remove(record);
+    inFlightMessages.add(record);
     return true;
   });
 }
@@ -27,7 +27,7 @@ function reporterOf({ direction, from, to }: MessageRecord): string {
   return direction === 'send' ? from : to;
 }
 
-function inCausalOrder(records: MessageRecord[]): MessageRecord[] {
+function sortCausally(records: MessageRecord[]): MessageRecord[] {
   const sameTimeGroups = groupBy(
     records.sort((a, b) => a.timeMs - b.timeMs),
     ({ timeMs }) => timeMs,
@@ -42,20 +42,20 @@ function inCausalOrder(records: MessageRecord[]): MessageRecord[] {
  */
 function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecord[] {
   const unsent = new MessageCounts();
-  const inFlight = new MessageCounts();
+  const inFlightMessages = new MessageCounts();
   for (const record of records) if (record.direction === 'send') unsent.add(record);
   const canBeNext = (record: MessageRecord | undefined) =>
-    record !== undefined && (record.direction === 'send' || inFlight.has(record) || !unsent.has(record));
+    record !== undefined && (record.direction === 'send' || inFlightMessages.has(record) || !unsent.has(record));
   const stacks = groupBy(records, reporterOf).map((log) => log.reverse());
-  const ordered: MessageRecord[] = [];
+  const orderedRecords: MessageRecord[] = [];
   for (;;) {
     // If no record can be next, identical messages have formed a cycle, and any order is valid.
     const stack = stacks.find((log) => canBeNext(log.at(-1))) ?? stacks.find((log) => log.length > 0);
     const record = stack?.pop();
-    if (record === undefined) return ordered;
-    ordered.push(record);
-    if (record.direction === 'receive') inFlight.remove(record);
-    else if (unsent.remove(record)) inFlight.add(record);
+    if (record === undefined) return orderedRecords;
+    orderedRecords.push(record);
+    if (record.direction === 'receive') inFlightMessages.remove(record);
+    else if (unsent.remove(record)) inFlightMessages.add(record);
   }
 }
 

@@ -1,4 +1,4 @@
-import { matchesComponent, isOfKind, type MessageRecord } from '@kubelab/telemetry';
+import { matchesComponent, matchesKind, type MessageRecord } from '@kubelab/telemetry';
 import { subjectOf } from '@kubelab/telemetry/contents';
 import { UsageError } from '@kubelab/terminal';
 import type { NamedObject } from '../../cluster/named-object.js';
@@ -25,14 +25,14 @@ export interface TraceFilter {
 }
 
 /** Whether a message passes the filter. Routine messages are filtered separately (see `hidesRoutine`). */
-export function matches(
+export function matchesFilter(
   record: MessageRecord,
   { from, to, kind, about }: Pick<TraceFilter, 'from' | 'to' | 'kind' | 'about'>,
 ): boolean {
   return (
     matchesComponent(record.from, from) &&
     matchesComponent(record.to, to) &&
-    (kind === undefined || isOfKind(record.kind, kind)) &&
+    (kind === undefined || matchesKind(record.kind, kind)) &&
     (about === undefined || isAbout(record, about))
   );
 }

@@ -81,7 +81,7 @@ interface RevisionLink {
 
 export interface Sources {
   /** The revisions that history-0 has stored. */
-  readonly kept: ObjectRevisions;
+  readonly recordedRevisions: ObjectRevisions;
   /** The result of `store.read()`. */
   readonly currentEntry: KeyValue | null | undefined;
   readonly store: Pick<KeyRevisionReader, 'read' | 'problem'> | undefined;
@@ -97,12 +97,12 @@ export interface ObjectStates {
 
 /** Returns the states that history-0 has recorded, and fills the gaps from etcd. */
 export async function statesOf(sources: Sources): Promise<ObjectStates> {
-  const links = await linksOf(sources);
-  inferVersions(links);
+  const revisionChain = await buildRevisionChain(sources);
+  inferVersions(revisionChain);
   const states: StoredState[] = [];
   let followsGap = false;
-  for (const [index, link] of links.entries()) {
-    followsGap ||= index > 0 && !directlyFollows(link, links[index - 1]);
+  for (const [index, link] of revisionChain.entries()) {
+    followsGap ||= index > 0 && !directlyFollows(link, revisionChain[index - 1]);
     if (link.record?.heartbeats !== undefined) continue;
     states.push({ ...stateOf(link), followsGap: followsGap && states.length > 0 });
     followsGap = false;
@@ -126,47 +126,47 @@ export function isUpToDate({ records }: ObjectRevisions, current: Sources['curre
   return lastRecord !== undefined && (lastRecord.previous === undefined || lastRecord.revision >= current.modRevision);
 }
 
-function missingHistoryReason({ kept, store }: Sources): string {
-  if (kept.hasOlder) return 'only the latest revisions are shown';
-  if (kept.records.length > 0) return 'earlier revisions are no longer stored';
+function missingHistoryReason({ recordedRevisions, store }: Sources): string {
+  if (recordedRevisions.hasOlder) return 'only the latest revisions are shown';
+  if (recordedRevisions.records.length > 0) return 'earlier revisions are no longer stored';
   return store?.problem ?? `only the latest ${storedMax} revisions are shown`;
 }
 
-async function linksOf({ kept, currentEntry, store }: Sources): Promise<RevisionLink[]> {
-  const links = kept.records.map((record): RevisionLink => {
+async function buildRevisionChain({ recordedRevisions, currentEntry, store }: Sources): Promise<RevisionLink[]> {
+  const revisionChain = recordedRevisions.records.map((record): RevisionLink => {
     const version = { created: 1, updated: null, deleted: 0 }[record.type];
     const previous = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
     return { revision: record.revision, previous, version, record };
   });
   // The store is not read for Leases, because their many renewals would bury the real changes.
-  if (store === undefined || currentEntry === undefined || kept.records[0]?.resource === 'leases') return links;
+  if (store === undefined || currentEntry === undefined || recordedRevisions.records[0]?.resource === 'leases') return revisionChain;
   let remainingReads = storedMax;
   /**
    * Inserts the revision `newestEntry` and its predecessors from etcd, until it reaches a revision that is already
-   * in `links`.
+   * in `revisionChain`.
    */
-  const insert = async (newestEntry: KeyValue | null | undefined, index: number) => {
+  const insertFromEtcd = async (newestEntry: KeyValue | null | undefined, index: number) => {
     for (let kv = newestEntry; kv && remainingReads > 0; remainingReads -= 1) {
       const { modRevision: revision, version } = kv;
-      const existingLink = links.findLast((link) => link.revision === revision);
+      const existingLink = revisionChain.findLast((link) => link.revision === revision);
       if (existingLink !== undefined) {
         existingLink.version = version;
         return;
       }
       const earlierEntry: KeyValue | null | undefined = version === 1 ? null : await store.read(revision - 1);
       const previous = earlierEntry === null ? 0 : (earlierEntry?.modRevision ?? 'unknown');
-      links.splice(index, 0, { revision, previous, version, kv });
+      revisionChain.splice(index, 0, { revision, previous, version, kv });
       kv = earlierEntry;
     }
   };
-  const reported = [...links];
-  await insert(currentEntry, links.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1);
+  const reported = [...revisionChain];
+  await insertFromEtcd(currentEntry, revisionChain.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1);
   for (const [index, link] of [...reported.entries()].reverse()) {
-    const hasGapBefore = index > 0 ? !directlyFollows(link, reported[index - 1]) : !kept.hasOlder;
+    const hasGapBefore = index > 0 ? !directlyFollows(link, reported[index - 1]) : !recordedRevisions.hasOlder;
     if (hasGapBefore && typeof link.previous === 'number' && link.previous > 0)
-      await insert(await store.read(link.previous), links.indexOf(link));
+      await insertFromEtcd(await store.read(link.previous), revisionChain.indexOf(link));
   }
-  return links;
+  return revisionChain;
 }
 
 function directlyFollows({ previous }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
@@ -175,9 +175,9 @@ function directlyFollows({ previous }: RevisionLink, previousLink: RevisionLink 
 }
 
 /** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
-function inferVersions(links: readonly RevisionLink[]): void {
-  const pairs = links.flatMap((link, index) => {
-    const previousLink = links[index - 1];
+function inferVersions(revisionChain: readonly RevisionLink[]): void {
+  const pairs = revisionChain.flatMap((link, index) => {
+    const previousLink = revisionChain[index - 1];
     return link.previous === previousLink?.revision ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }] : [];
   });
   for (const { before: previousLink, link, writes } of pairs) if (previousLink.version) link.version ??= previousLink.version + writes;

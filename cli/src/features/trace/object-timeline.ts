@@ -104,12 +104,12 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
   try {
     const store = new KeyRevisionReader(connection, keyOf(location), host.world);
     const currentEntry = await store.read();
-    let kept = await query();
-    if (history !== undefined && !isUpToDate(kept, currentEntry)) {
+    let recordedRevisions = await query();
+    if (history !== undefined && !isUpToDate(recordedRevisions, currentEntry)) {
       await host.world.timers.sleep(reportDelayMs);
-      kept = await query();
+      recordedRevisions = await query();
     }
-    return { ...(await statesOf({ kept, currentEntry, store })), isStoreRead: currentEntry !== undefined };
+    return { ...(await statesOf({ recordedRevisions, currentEntry, store })), isStoreRead: currentEntry !== undefined };
   } finally {
     await connection.close();
   }

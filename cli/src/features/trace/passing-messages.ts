@@ -1,4 +1,4 @@
-import { isOfKind, type MessageRecord } from '@kubelab/telemetry';
+import { matchesKind, type MessageRecord } from '@kubelab/telemetry';
 
 /** Limit of stored combinations of sender, receiver and kind. A cluster has a few hundred. */
 const routesMax = 1_000;
@@ -8,15 +8,15 @@ const listedItemsMax = 6;
  * Remembers who sends which kinds of messages, to give a hint when a `kubelab trace` filter matches nothing.
  */
 export class SeenMessageKinds {
-  readonly #kinds = new Map<string, Set<string>>();
+  readonly #kindsByRoute = new Map<string, Set<string>>();
   #size = 0;
 
   add({ from, to, kind }: MessageRecord): void {
-    const route = `${kindOf(from)} > ${kindOf(to)}`;
-    const kinds = this.#kinds.get(route) ?? new Set();
+    const route = `${componentKindOf(from)} > ${componentKindOf(to)}`;
+    const kinds = this.#kindsByRoute.get(route) ?? new Set();
     if (kinds.has(kind) || this.#size >= routesMax) return;
     this.#size += 1;
-    this.#kinds.set(route, kinds.add(kind));
+    this.#kindsByRoute.set(route, kinds.add(kind));
   }
 
   /**
@@ -29,19 +29,19 @@ export class SeenMessageKinds {
     readonly kind?: string | undefined;
   }): string {
     const { from, to, kind } = filter;
-    const routes = [...this.#kinds];
+    const routes = [...this.#kindsByRoute];
     const withKind =
       kind === undefined
         ? []
         : routes
-            .filter(([, kinds]) => [...kinds].some((known) => isOfKind(known, kind)))
+            .filter(([, kinds]) => [...kinds].some((known) => matchesKind(known, kind)))
             .map(([route]) => route);
     if (withKind.length > 0) return `${kind} is sent here: ${shortList(withKind)}`;
-    const matches = (name: string | undefined, part: string | undefined) =>
-      name === undefined || kindOf(name) === part;
+    const matchesComponent = (name: string | undefined, part: string | undefined) =>
+      name === undefined || componentKindOf(name) === part;
     const matchingRoutes = routes.filter(([route]) => {
       const [sender, receiver] = route.split(' > ');
-      return matches(from, sender) && matches(to, receiver);
+      return matchesComponent(from, sender) && matchesComponent(to, receiver);
     });
     if (matchingRoutes.length > 0)
       return `kinds of messages there: ${shortList(matchingRoutes.flatMap(([, kinds]) => [...kinds]))}`;
@@ -51,7 +51,7 @@ export class SeenMessageKinds {
   }
 }
 
-function kindOf(name: string): string {
+function componentKindOf(name: string): string {
   return name.replace(/-\d+$/, '');
 }
 

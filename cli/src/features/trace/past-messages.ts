@@ -4,7 +4,7 @@ import { electionKinds, matchesComponent, type MessageLog, type MessageRecord } 
 import { describeMissing, type MissingComponent, noBytes, type QueryWork } from '@kubelab/wire';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 import { mergeLogs } from './merge-logs.js';
-import { matches, type TraceFilter } from './message-filter.js';
+import { matchesFilter, type TraceFilter } from './message-filter.js';
 import { parseMessageRecords } from './message-records.js';
 
 export interface PastMessages {
@@ -76,13 +76,13 @@ export function describeGaps(past: PastMessages, filter: TraceFilter, shownSince
   );
   // The messages of a sender without a log are only as complete as the logs of their receivers.
   const receivers = new Set(
-    past.records.filter((record) => !logs.has(record.from) && matches(record, filter)).map(({ to }) => to),
+    past.records.filter((record) => !logs.has(record.from) && matchesFilter(record, filter)).map(({ to }) => to),
   );
-  const incomplete = [...logs].filter(
+  const incompleteLogs = [...logs].filter(
     ([name, { hasDropped }]) =>
       (matchesComponent(name, filter.from) || receivers.has(name)) && (hasDropped || restarted.has(name)),
   );
-  const completeSinceMs = Math.max(0, ...incomplete.map(([, { sinceMs }]) => sinceMs));
+  const completeSinceMs = Math.max(0, ...incompleteLogs.map(([, { sinceMs }]) => sinceMs));
   if (completeSinceMs > shownSinceMs) {
     const time = new Date(completeSinceMs).toISOString().slice(11, 19);
     notes.push(

@@ -1,5 +1,5 @@
 import type { PodCut } from '@kubelab/chaos';
-import { endpointText, flowText, involves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
+import { endpointText, flowText, flowInvolves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
 import type { ObservedPod } from '@kubelab/history/sockets';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { shortKey, socketText } from '@kubelab/telemetry/connections';
@@ -43,14 +43,14 @@ export class PodTraffic {
 
   takeChanges(evidence: TrafficEvidence): TrafficRecord[] {
     const { timeMs, pods } = evidence;
-    const observed = pods.find(({ pod }) => pod === this.#podKey);
-    const currentStates = this.#statesOf(evidence, observed);
+    const observedPod = pods.find(({ pod }) => pod === this.#podKey);
+    const currentStates = this.#statesOf(evidence, observedPod);
     const changes: TrafficState[] = [];
     for (const [id, { trafficState }] of this.#printed) {
       if (currentStates.has(id)) continue;
       this.#printed.delete(id);
       if (trafficState.flow === undefined) changes.push({ ...trafficState, state: 'healed' });
-      else if (observed !== undefined && !observed.isTruncated)
+      else if (observedPod !== undefined && !observedPod.isTruncated)
         changes.push({ ...trafficState, state: 'closed', detail: '' });
     }
     for (const [id, trafficState] of currentStates) {
@@ -73,11 +73,11 @@ export class PodTraffic {
     }));
   }
 
-  #statesOf({ pods, blockingFaults }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
+  #statesOf({ pods, blockingFaults }: TrafficEvidence, observedPod: ObservedPod | undefined): Map<string, TrafficState> {
     const subject = shortKey(this.#podKey);
     const states = new Map<string, TrafficState>();
-    if (observed !== undefined) {
-      const sockets = observed.listening.map(
+    if (observedPod !== undefined) {
+      const sockets = observedPod.listening.map(
         (socket) => `${socketText(socket)}/${socket.protocol.toLowerCase()}`,
       );
       states.set('pod', { state: 'listening', subject, detail: sockets.join(', ') || 'on no port' });
@@ -87,7 +87,7 @@ export class PodTraffic {
     for (const { id, text } of blockingFaults.filter(({ targets }) => targets.has(this.#podKey))) {
       states.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
     }
-    for (const flow of podFlows(pods).filter((each) => involves(each, { kind: 'pod', key: this.#podKey }))) {
+    for (const flow of podFlows(pods).filter((each) => flowInvolves(each, { kind: 'pod', key: this.#podKey }))) {
       states.set(flow.id, flowState(flow, blockingFaults));
     }
     return states;

@@ -1,5 +1,5 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
-import { labelMatcher } from '@kubelab/api/label-selector';
+import { createLabelMatcher } from '@kubelab/api/label-selector';
 import { activePodCuts, chaosMethods, type FaultRecord, type PodCut } from '@kubelab/chaos';
 import { type ObservedPod, type SocketsResponse, socketSampleMs } from '@kubelab/history/sockets';
 import { withApiClient } from '@kubelab/supervisor/api-client';
@@ -51,12 +51,12 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
   };
   let blockingFaults: readonly PodCut[] = [];
   while (!signal.aborted) {
-    const [pods = [], latestCuts] = await Promise.all([
+    const [pods = [], latestFaults] = await Promise.all([
       readSockets(options).catch(warnOnce('pod sockets are unknown')),
       readCuts(options).catch(warnOnce('active faults are unknown')),
     ]);
     if (signal.aborted) return;
-    blockingFaults = latestCuts ?? blockingFaults;
+    blockingFaults = latestFaults ?? blockingFaults;
     for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults })) take(record);
     if (!follow) return;
     await timers.sleep(socketSampleMs, signal).catch(() => waitForAbort(signal));
@@ -90,12 +90,12 @@ async function readCuts(options: PodTrafficOptions): Promise<PodCut[]> {
   const { faults } = propertiesOf(response?.head);
   const records: readonly FaultRecord[] = Array.isArray(faults) ? faults : [];
   // Skip listing pods if no active fault blocks pod traffic, which is the common case.
-  if (activePodCuts(records, [], labelMatcher).length === 0) return [];
-  const listed = await withApiClient(context, knownCluster, (client) =>
+  if (activePodCuts(records, [], createLabelMatcher).length === 0) return [];
+  const podListResult = await withApiClient(context, knownCluster, (client) =>
     withQueryTimeout(context.world, (signal) => client.for<Pod>(podKind).list({}, { signal })),
   );
-  if (!('value' in listed)) throw new WireError('unavailable', 'the API did not list the pods in time');
-  const pods = listed.value.items.map(
+  if (!('value' in podListResult)) throw new WireError('unavailable', 'the API did not list the pods in time');
+  const pods = podListResult.value.items.map(
     ({ metadata: { namespace = '', name, uid = '', labels = {} }, spec }) => ({
       namespace,
       name,
@@ -104,5 +104,5 @@ async function readCuts(options: PodTrafficOptions): Promise<PodCut[]> {
       node: spec?.nodeName ?? '',
     }),
   );
-  return activePodCuts(records, pods, labelMatcher);
+  return activePodCuts(records, pods, createLabelMatcher);
 }

@@ -9,7 +9,7 @@ export const routineDescription = "leases, heartbeats, health checks and kubelab
  * kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only observe the cluster, so their messages
  * are hidden by default.
  */
-const observers = /^(kubelab(-|$)|history-\d+$)/;
+const observerPattern = /^(kubelab(-|$)|history-\d+$)/;
 const mutationPattern = /^(POST|PUT|PATCH|DELETE)\b/;
 const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
@@ -17,7 +17,7 @@ const storeReads = /^(store\.range|ReadIndex)/;
 const writeKinds = ['store.txn', 'store.txn ok'];
 const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
 /** A Raft replication message within this time of a write is attributed to that write. */
-const nearMs = 100;
+const bucketWidthMs = 100;
 /** Limit of remembered time buckets. With a write in each of them, this is a quarter of an hour. */
 const bucketsMax = 10_000;
 
@@ -47,7 +47,7 @@ export class RoutineMessages {
   hides(record: MessageRecord, filter: Omit<TraceFilter, 'follow' | 'output'>): boolean {
     if (filter.all || filter.kind !== undefined) return false;
     const isRequested = [filter.from && record.from, filter.to && record.to].some((name) =>
-      observers.test(name ?? ''),
+      observerPattern.test(name ?? ''),
     );
     if (isObservation(record) && !isRequested) return true;
     return hidesRoutine(filter) && this.isRoutine(record);
@@ -59,29 +59,29 @@ export class RoutineMessages {
     // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
     if (storeReads.test(kind) && !isObservation(record))
-      return this.#observerReads.near(timeMs) && !this.#otherReads.near(timeMs);
-    return replication.test(kind) && this.#routineWrites.near(timeMs) && !this.#otherWrites.near(timeMs);
+      return this.#observerReads.hasTimeNear(timeMs) && !this.#otherReads.hasTimeNear(timeMs);
+    return replication.test(kind) && this.#routineWrites.hasTimeNear(timeMs) && !this.#otherWrites.hasTimeNear(timeMs);
   }
 }
 
 /** Whether a kubelab command or history-0 is only reading. Writes, as by `trace apply`, do not count. */
 function isObservation({ from, to, kind }: MessageRecord): boolean {
-  const observer = [from, to].find((name) => observers.test(name));
+  const observer = [from, to].find((name) => observerPattern.test(name));
   return observer !== undefined && !(observer.startsWith('kubelab') && mutationPattern.test(kind));
 }
 
-/** A set of times with a resolution of `nearMs`. */
+/** A set of times with a resolution of `bucketWidthMs`. */
 class TimeBuckets {
   readonly #buckets = new Set<number>();
 
   add(timeMs: number): void {
-    this.#buckets.add(Math.floor(timeMs / nearMs));
+    this.#buckets.add(Math.floor(timeMs / bucketWidthMs));
     const [oldest] = this.#buckets;
     if (this.#buckets.size > bucketsMax && oldest !== undefined) this.#buckets.delete(oldest);
   }
 
-  near(timeMs: number): boolean {
-    const bucket = Math.floor(timeMs / nearMs);
+  hasTimeNear(timeMs: number): boolean {
+    const bucket = Math.floor(timeMs / bucketWidthMs);
     return [bucket - 1, bucket, bucket + 1].some((nearby) => this.#buckets.has(nearby));
   }
 }

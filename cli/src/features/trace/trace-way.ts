@@ -20,7 +20,7 @@ export interface PathStep {
  * Returns the span that marks the end of a traced apply: the latest of the Services' `first proxied byte`
  * spans. If there is none, the last write of an object.
  */
-export function lastEffect(spans: readonly SpanRecord[]): SpanRecord | undefined {
+export function findLastEffect(spans: readonly SpanRecord[]): SpanRecord | undefined {
   const firstByteSpans = spans.filter(({ name }) => name === 'first proxied byte');
   const effects = firstByteSpans.length > 0 ? firstByteSpans : spans.filter(isWrite);
   return effects.toSorted((a, b) => a.endMs - b.endMs).at(-1);

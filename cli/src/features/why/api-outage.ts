@@ -59,7 +59,7 @@ export async function probeApi(
   const apiservers = specs.filter(({ kind }) => kind === 'apiserver');
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
   const findApiserver = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
-  const consistentRead = firstSuccess(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
+  const consistentRead = firstSuccess(apiservers.map((spec) => queries.query(spec, createRenewalQuery({}))));
   const queryTimeout = withQueryTimeout(world, () => consistentRead);
   const quickResult = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
   if (quickResult) return { apiserver: findApiserver(quickResult.name) };
@@ -101,7 +101,7 @@ async function readCaches(
 ): Promise<PartialResult<number>> {
   const read = createRenewalQuery({ resourceVersion: '0' });
   const results = await Promise.all(
-    apiservers.map((spec) => queries.one(spec, read, { connectedTimeoutMs: queryTimeoutMs })),
+    apiservers.map((spec) => queries.query(spec, read, { connectedTimeoutMs: queryTimeoutMs })),
   );
   return { values: results.filter((item) => 'value' in item), missing: results.filter((item) => 'reason' in item) };
 }

@@ -127,7 +127,7 @@ async function querySchedulers<T>(
     (allowsStandby: boolean): QueryWork<T> =>
     async (client, callOptions) =>
       (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions)).head as T;
-  const results = schedulers.map((spec) => queries.one(spec, createQuery(false)));
+  const results = schedulers.map((spec) => queries.query(spec, createQuery(false)));
   const activeResponse = await firstSuccess(results);
   if (activeResponse !== undefined) return [activeResponse.value];
 
@@ -139,10 +139,10 @@ async function querySchedulers<T>(
   const failedSchedulers = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
   const standbys = schedulers.filter((spec) => failedSchedulers.every(({ name }) => name !== spec.name));
   const standbyResults = await queries.queryAll(standbys, createQuery(true));
-  const invalid = [...failedSchedulers, ...standbyResults.missing].find(
+  const rejectedRequest = [...failedSchedulers, ...standbyResults.missing].find(
     ({ error }) => error?.code === 'invalidArgument',
   );
-  if (invalid?.error) throw new UsageError(invalid.error.message);
+  if (rejectedRequest?.error) throw new UsageError(rejectedRequest.error.message);
   const states = [...describeMissing(failedSchedulers), ...standbys.map(({ name }) => `${name} is on standby`)];
   const summary = `no active scheduler responds (${states.join('; ')})`;
   const [first, ...others] = standbyResults.values.map(({ value }) => value);

@@ -6,7 +6,7 @@ import {
   type Finding,
   get,
   isProblem,
-  lastChange,
+  findLastChange,
   nameOf,
   type ObjectChange,
   refOf,
@@ -73,7 +73,7 @@ export async function diagnoseObject(
     works: !hasProblem && lastKnown === undefined,
     lastKnown,
     findings: lastKnown ? findings.map(markUnconfirmed) : findings,
-    lastChange: causingChanges.length > 0 ? undefined : await lastChange(evidence, editableRefs),
+    lastChange: causingChanges.length > 0 ? undefined : await findLastChange(evidence, editableRefs),
     configurationChanges: unexplained,
     failures: traffic.failures,
     notes: [

@@ -44,16 +44,16 @@ export function instancesOf({ components }: LiveEvidence, kind: string): string[
 }
 
 /** Returns the failure of one instance if all instances of the kind have failed. */
-export function kindFailure(evidence: LiveEvidence, kind: string): Finding | undefined {
+export function findKindFailure(evidence: LiveEvidence, kind: string): Finding | undefined {
   const failures = instancesOf(evidence, kind).map((name) => findComponentFailure(evidence, name));
   return failures.includes(undefined) ? undefined : failures[0];
 }
 
 /** Returns undefined unless the node is NotReady, or about to become so. */
-export async function nodeDisruption(evidence: LiveEvidence, name: string): Promise<Finding | undefined> {
+export async function findNodeDisruption(evidence: LiveEvidence, name: string): Promise<Finding | undefined> {
   const ref = { kind: 'Node', namespace: '', name };
   const node = await get(evidence, 'Node', ref);
-  const notReady = node && diagnoseNotReady(node);
+  const notReadyFinding = node && diagnoseNotReady(node);
   const kubeletFailure = findComponentFailure(evidence, name);
   const nodeFault = evidence.faults.find(
     ({ nodes, fault }) => fault.kind !== 'partition' && nodes?.includes(name),
@@ -62,11 +62,11 @@ export async function nodeDisruption(evidence: LiveEvidence, name: string): Prom
   if (cause !== undefined)
     return prependSymptom(
       ref,
-      notReady ? 'is NotReady' : 'is unavailable, although the API still shows it as Ready',
+      notReadyFinding ? 'is NotReady' : 'is unavailable, although the API still shows it as Ready',
       cause,
     );
   const related = evidence.faults.find(({ targets }) => targets.includes(name));
-  return notReady && related ? probablyBecause(notReady, faultFinding(related)) : notReady;
+  return notReadyFinding && related ? probablyBecause(notReadyFinding, faultFinding(related)) : notReadyFinding;
 }
 
 /**
@@ -88,7 +88,7 @@ export async function podDisruption(
     const text = `on ${nodeName} ${impact === 'total' ? 'does not respond' : 'has a disrupted network'}`;
     return prependSymptom(ref, text, faultFinding(record, impact === 'total' ? 'broken' : 'doubtful'));
   });
-  const nodeFinding = await nodeDisruption(evidence, nodeName);
+  const nodeFinding = await findNodeDisruption(evidence, nodeName);
   if (nodeFinding !== undefined)
     findings.unshift(prependSymptom(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
   return worst(findings);

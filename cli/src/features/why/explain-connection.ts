@@ -64,8 +64,8 @@ export function explainConnection(
   objects: ConnectionObjects,
   { from, to, namespace, toNamespace }: WhyConnectionOptions,
 ): ConnectionReport {
-  const index = new PolicyIndex(objects);
-  const source = findSource(objects, index, { from, namespace });
+  const policyIndex = new PolicyIndex(objects);
+  const source = findSource(objects, policyIndex, { from, namespace });
   const targetNamespace = toNamespace ?? source.namespace;
   const usesDefaultTargets = to === undefined && source.usual !== undefined;
   const targets = usesDefaultTargets ? source.usual.targets : [parseTarget(to ?? '')];
@@ -74,11 +74,11 @@ export function explainConnection(
       usesDefaultTargets &&
       !objects.services.some((service) => isNamed(service, target.name, targetNamespace));
     if (isMissing) return { destinations: [], problem: `there is no Service ${target.name}` };
-    return destinationsOf(objects, index, { target, namespace: targetNamespace });
+    return destinationsOf(objects, policyIndex, { target, namespace: targetNamespace });
   });
   const problems = resolvedTargets.flatMap(({ problem }) => problem ?? []);
   const unfiltered = new Set<string>();
-  const isDirect = targets.some(({ kind }) => kind !== 'service');
+  const bypassesService = targets.some(({ kind }) => kind !== 'service');
   const results = resolvedTargets
     .flatMap(({ destinations }) => destinations)
     .map((destination): DestinationResult => {
@@ -88,11 +88,11 @@ export function explainConnection(
       );
       const policyTarget =
         pod === undefined
-          ? index.targetAt(destination.address, destination.port)
+          ? policyIndex.targetAt(destination.address, destination.port)
           : { to: { pod }, port: destination.port };
-      const verdict = allowed(index, { from: { pod: source.pod }, ...policyTarget, protocol });
+      const verdict = allowed(policyIndex, { from: { pod: source.pod }, ...policyTarget, protocol });
       const enforcingNode = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
-      const isDropped = isDirect && !verdict.allowed;
+      const isDropped = bypassesService && !verdict.allowed;
       if (isDropped && enforcingNode !== undefined && !canFilter(objects.nodes, enforcingNode)) unfiltered.add(enforcingNode);
       return { ...destination, open: verdict.allowed && destination.problem === undefined, verdict };
     });
@@ -127,7 +127,7 @@ function canFilter(nodes: readonly Node[], name: string): boolean {
 
 function destinationsOf(
   { pods, services, slices }: ConnectionObjects,
-  index: PolicyIndex,
+  policyIndex: PolicyIndex,
   { target, namespace }: { readonly target: Target; readonly namespace: string },
 ): Destinations {
   const { kind, name } = target;
@@ -137,7 +137,7 @@ function destinationsOf(
     case 'service':
       return serviceDestinations(requireNamed(services, { kindName: 'service', name, namespace }), slices, target);
     case 'address':
-      return addressDestination(index, target);
+      return addressDestination(policyIndex, target);
     default:
       return kind satisfies never;
   }

@@ -14,7 +14,7 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
-import { formatAgo, limited } from './notes.js';
+import { formatAgo, truncateNotes } from './notes.js';
 import { collectFindings, podsOf } from './object-findings.js';
 import type { LiveEvidence } from './read-evidence.js';
 
@@ -24,7 +24,7 @@ const dependenciesMax = 20;
  * A dependency counts as in use if a connection was seen within this time, which exceeds the longest
  * CrashLoopBackOff delay. Older connections produce a note rather than a finding.
  */
-const inUseMs = 360_000;
+const inUseWindowMs = 360_000;
 /** System Services are skipped here, because their failures are reported as failed components. */
 const systemServiceKeys: readonly string[] = Object.values(systemServices);
 
@@ -75,7 +75,7 @@ export async function findFailingDependencies(
       (cause, step) => prependSymptom(refOf(step.client), edgeText(step, evidence.nowMs), cause),
       failure,
     );
-    const isInUse = path.every(({ lastSeenAtMs }) => lastSeenAtMs !== undefined && evidence.nowMs - lastSeenAtMs < inUseMs);
+    const isInUse = path.every(({ lastSeenAtMs }) => lastSeenAtMs !== undefined && evidence.nowMs - lastSeenAtMs < inUseWindowMs);
     if (isInUse && failure.state !== 'doubtful') causes.push(chain);
     else
       notes.push(
@@ -85,7 +85,7 @@ export async function findFailingDependencies(
           .join('; '),
       );
   }
-  return { causes, notes: limited(notes) };
+  return { causes, notes: truncateNotes(notes) };
 }
 
 function edgeText({ server, lastSeenAtMs }: Edge, nowMs: number): string {
@@ -111,7 +111,7 @@ async function findOutgoingEdges(evidence: LiveEvidence, clientPods: readonly Po
     const { namespace = '', name } = splitKey(key);
     const server = { kind, namespace, name };
     const ports = kind === 'Service' ? (await get(evidence, kind, server))?.spec?.ports : undefined;
-    edges.push({ client, server, port: ports?.find((listed) => (listed.name ?? '') === port), lastSeenAtMs });
+    edges.push({ client, server, port: ports?.find((servicePort) => (servicePort.name ?? '') === port), lastSeenAtMs });
   }
   for (const service of await servicesNamedBy(evidence, firstPod)) {
     const server: Target = { ...refOf(service), kind: 'Service' };

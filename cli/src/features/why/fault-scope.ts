@@ -10,7 +10,7 @@ import type { FaultRecord, PodSet } from '@kubelab/chaos';
  */
 export type FaultImpact = 'total' | 'partial' | 'peer';
 
-function includes({ namespace, name, selector = '' }: PodSet, { metadata }: Pod): boolean {
+function podSetIncludes({ namespace, name, selector = '' }: PodSet, { metadata }: Pod): boolean {
   if (metadata.namespace !== namespace) return false;
   return name === undefined
     ? matchesAll(parseLabelSelector(selector), metadata.labels ?? {})
@@ -23,7 +23,7 @@ export function impactOn({ fault, pods = [], nodes = [] }: FaultRecord, pod: Pod
   switch (fault.kind) {
     case 'podPartition':
     case 'podDelay': {
-      const sides = [fault.from, fault.to].filter((side) => includes(side, pod));
+      const sides = [fault.from, fault.to].filter((side) => podSetIncludes(side, pod));
       if (sides.length === 0) return undefined;
       return fault.kind === 'podPartition' && sides.some(({ name, selector }) => name || selector)
         ? 'partial'
@@ -53,8 +53,8 @@ export function separates(
   const impacts = [from, to].map((pod) => impactOn(record, pod));
   if (fault.kind === 'podPartition' || fault.kind === 'podLink') {
     if (fault.kind === 'podLink' && impacts.some((impact) => impact !== 'partial')) return false;
-    const isForward = includes(fault.from, from) && includes(fault.to, to);
-    return isForward || (fault.oneWay !== true && includes(fault.from, to) && includes(fault.to, from));
+    const isForward = podSetIncludes(fault.from, from) && podSetIncludes(fault.to, to);
+    return isForward || (fault.oneWay !== true && podSetIncludes(fault.from, to) && podSetIncludes(fault.to, from));
   }
   if (fault.kind === 'partition') {
     const sides = [from, to].map((pod) =>
@@ -63,9 +63,9 @@ export function separates(
         nodes.find(({ metadata }) => metadata.name === pod.spec?.nodeName),
       ),
     );
-    const isCut =
+    const isPartitioned =
       sides[0] !== sides[1] && !sides.includes(-1) && (fault.oneWay !== true || sides.includes(0));
-    return isCut && !impacts.includes(undefined);
+    return isPartitioned && !impacts.includes(undefined);
   }
   // The pods of an isolated node still reach each other.
   const staysOnNode =

@@ -21,7 +21,7 @@ import type { LiveEvidence } from './read-evidence.js';
 const notesMax = 5;
 const recentRestartMs = 300_000;
 
-export function limited(notes: readonly string[]): string[] {
+export function truncateNotes(notes: readonly string[]): string[] {
   const omittedCount = notes.length - notesMax;
   return omittedCount > 0 ? [...notes.slice(0, notesMax), `${pluralize(omittedCount, 'similar note')} omitted`] : [...notes];
 }
@@ -36,13 +36,13 @@ export function clusterNotes(
 ): string[] {
   const mentionedNames = new Set(
     findings
-      .flatMap(({ links }) => links)
+      .flatMap(({ links: problemLinks }) => problemLinks)
       .filter(({ namespace }) => namespace === '')
       .map(({ name }) => name),
   );
   const failedComponents = components.filter(({ name, state }) => state !== 'up' && !mentionedNames.has(name));
   return [
-    ...limited(
+    ...truncateNotes(
       faults.filter(({ id }) => !mentionedNames.has(id)).map(({ id, text }) => `Fault ${id} is active: ${text}`),
     ),
     ...(failedComponents.length > 0 ? [`Down or not responding: ${failedComponents.map(({ name }) => name).join(', ')}`] : []),
@@ -73,10 +73,10 @@ export function trafficNotes(
   { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
 ): string[] {
   if (works && failures?.denied) return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
-  const isUntested = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
+  const hasNoLaterSuccess = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
-  return isUntested
+  return hasNoLaterSuccess
     ? [`The last observed connection failed ${formatAgo(nowMs - failedMs)}; later attempts may not be visible`]
     : [];
 }
@@ -87,11 +87,11 @@ export async function podNotes(
   findings: readonly Finding[],
 ): Promise<string[]> {
   const { nowMs } = evidence;
-  const links = findings.filter(({ state }) => state !== 'works').flatMap((finding) => finding.links);
+  const problemLinks = findings.filter(({ state }) => state !== 'works').flatMap((finding) => finding.links);
   const notes: string[] = [];
   for (const pod of pods) {
     const facts: string[] = [];
-    if (!links.some(({ kind, name }) => kind === 'Pod' && name === pod.metadata.name)) {
+    if (!problemLinks.some(({ kind, name }) => kind === 'Pod' && name === pod.metadata.name)) {
       facts.push(...statusFacts(pod, nowMs));
       for (const { clientPod, service, reason, timeMs } of await evidence.failedConnections()) {
         if (clientPod === keyOf(pod) && nowMs - timeMs < staleMs)
@@ -107,7 +107,7 @@ export async function podNotes(
     }
     notes.push(...facts.map((fact) => `Pod ${keyOf(pod)} ${fact}`));
   }
-  return limited(notes);
+  return truncateNotes(notes);
 }
 
 function statusFacts({ status = {} }: Pod, nowMs: number): string[] {

@@ -18,7 +18,7 @@ import {
   worst,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
-import { kindFailure, nodeDisruption, podDisruption } from './disruptions.js';
+import { findKindFailure, findNodeDisruption, podDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { podsBehind, type ServiceUse, serviceDisruptions } from './service-disruptions.js';
 
@@ -47,15 +47,15 @@ export async function collectFindings(
 /** A disruption replaces the findings that only describe its effects. Independent causes stay. */
 function mergeFindings(objectFindings: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
   if (disruptions.length === 0) return objectFindings;
-  const independent = objectFindings.filter(
+  const independentFindings = objectFindings.filter(
     (finding) => isProblem(finding) && !finding.isFault && finding.symptom !== 'unexplained',
   );
   const isCertain = ({ state, changes }: Finding) =>
     state === 'broken' && changes.some(({ isInferred }) => !isInferred);
   const mergedFindings = [
-    ...independent.filter(isCertain),
+    ...independentFindings.filter(isCertain),
     ...disruptions,
-    ...independent.filter((finding) => !isCertain(finding)),
+    ...independentFindings.filter((finding) => !isCertain(finding)),
   ];
   const isBroken = ({ state }: Finding) => state === 'broken';
   // A possible disruption must not hide an observed failure.
@@ -66,7 +66,7 @@ function mergeFindings(objectFindings: readonly Finding[], disruptions: readonly
 }
 
 function withComponentFailure(evidence: LiveEvidence, finding: Finding): Finding {
-  const failure = finding.waitsFor && kindFailure(evidence, finding.waitsFor);
+  const failure = finding.waitsFor && findKindFailure(evidence, finding.waitsFor);
   return failure ? { ...failure, links: [...finding.links, ...failure.links] } : finding;
 }
 
@@ -91,7 +91,7 @@ async function findDisruptions(
   { pods, ...use }: Scope,
 ): Promise<Finding[]> {
   if (target.kind === 'Ingress') return ingressDisruptions(evidence, target);
-  if (target.kind === 'Node') return [(await nodeDisruption(evidence, target.name)) ?? []].flat();
+  if (target.kind === 'Node') return [(await findNodeDisruption(evidence, target.name)) ?? []].flat();
   if (target.kind === 'Service') {
     const service = await get(evidence, 'Service', target);
     return service ? serviceDisruptions(evidence, service, use) : [];
@@ -123,7 +123,7 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
   if (ingress === undefined) return [];
   const requiredComponents = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
   const findings = requiredComponents
-    .flatMap((kind) => kindFailure(evidence, kind) ?? [])
+    .flatMap((kind) => findKindFailure(evidence, kind) ?? [])
     .map((cause) => prependSymptom(target, 'cannot be reached', cause));
   for (const backend of backendsOf(ingress)) {
     const { name } = backend;

@@ -48,7 +48,7 @@ interface Sources {
 /** Reads from the API if it works, else from an apiserver's cache, else from history-0. */
 export async function openObjectSource(sources: Sources, state: ApiState): Promise<ObjectSource> {
   const { apiserver, outage, cacheAsOfMs } = state;
-  const lastKnown = (source?: string, asOfMs?: number): LastKnown | undefined => {
+  const describeStaleness = (source?: string, asOfMs?: number): LastKnown | undefined => {
     const ageMs = asOfMs && Math.max(0, Math.round(sources.context.world.clock.nowMs() - asOfMs));
     return outage === undefined ? undefined : { reason: outage, source, asOfMs, ageMs };
   };
@@ -58,7 +58,7 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
       send({ ...request, query: { ...request.query, resourceVersion: '0' } });
     return {
       transport: unaryTransport(outage === undefined ? send : readCache),
-      lastKnown: lastKnown(apiserver.name, cacheAsOfMs),
+      lastKnown: describeStaleness(apiserver.name, cacheAsOfMs),
     };
   }
   try {
@@ -72,12 +72,12 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
       transport: unaryTransport((request) => readHistory(sources, request)),
       // If etcd is down, date the objects by the last write, because an apiserver can stay in contact with
       // history-0 long after it has lost etcd.
-      lastKnown: lastKnown('history-0', state.isEtcdUnavailable ? lastWriteMs : asOfMs),
+      lastKnown: describeStaleness('history-0', state.isEtcdUnavailable ? lastWriteMs : asOfMs),
     };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const failure = new UsageError(`the last known objects cannot be read either: ${error.message}`);
-    return { transport: unaryTransport(() => Promise.reject(failure)), lastKnown: lastKnown() };
+    return { transport: unaryTransport(() => Promise.reject(failure)), lastKnown: describeStaleness() };
   }
 }
 
@@ -91,7 +91,7 @@ async function sendTo(
   spec: ComponentSpec,
   request: ApiRequest,
 ): Promise<ApiResponse> {
-  const result = await queries.one(
+  const result = await queries.query(
     spec,
     (client, { signal }) => apiTransportOver(context, client).request({ ...request, signal }),
     { connectedTimeoutMs: request.deadlineMs ?? deadlineMs },

@@ -4,13 +4,13 @@ import {
   pluralize,
   diagnoseNameLookup,
   type Finding,
-  listeningOn,
+  checkListening,
   nameOf,
   socketsOf,
   worst,
 } from '@kubelab/history-service/diagnosis';
 import { hasOwnNetwork, isFinished } from '@kubelab/network-policy';
-import { kindFailure, nodeDisruption } from './disruptions.js';
+import { findKindFailure, findNodeDisruption } from './disruptions.js';
 import type { ConnectionReport, DestinationResult } from './explain-connection.js';
 import { impactOn, separates } from './fault-scope.js';
 import { clusterNotes, historyNotes } from './notes.js';
@@ -47,17 +47,17 @@ export async function observeConnection(
   const targetService = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === service);
   const clusterIp = targetService?.spec?.clusterIP;
   const lacksProxy =
-    clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && kindFailure(evidence, 'kube-proxy');
-  const lookup = from && targetService && (await lookupFailure(evidence, from, targetService));
-  const reasons = (lookup?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
-  const isDnsBroken = lookup?.state === 'broken';
+    clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && findKindFailure(evidence, 'kube-proxy');
+  const dnsFailure = from && targetService && (await findDnsFailure(evidence, from, targetService));
+  const reasons = (dnsFailure?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
+  const isDnsBroken = dnsFailure?.state === 'broken';
   const problems = [
     ...(lacksProxy ? ['no kube-proxy is running'] : []),
     ...(isDnsBroken
       ? [`the name of the Service cannot be resolved, because ${reasons.join(', because ')}`]
       : []),
   ];
-  const isReported = isDnsBroken && !lacksProxy && report.problem === undefined;
+  const isDnsMainProblem = isDnsBroken && !lacksProxy && report.problem === undefined;
   const { lastKnown } = evidence;
   const isOpen = report.open && problems.length === 0 && answers.some(({ open }) => open);
   return {
@@ -67,14 +67,14 @@ export async function observeConnection(
     problem: report.problem ?? problems[0],
     answers,
     notes: [
-      ...(isReported ? [] : reasons),
-      ...clusterNotes(evidence, lookup ? [lookup] : []),
+      ...(isDnsMainProblem ? [] : reasons),
+      ...clusterNotes(evidence, dnsFailure ? [dnsFailure] : []),
       ...historyNotes(evidence),
     ],
   };
 }
 
-async function lookupFailure(evidence: LiveEvidence, from: Pod, to: Service): Promise<Finding | undefined> {
+async function findDnsFailure(evidence: LiveEvidence, from: Pod, to: Service): Promise<Finding | undefined> {
   const { dnsPolicy, hostNetwork } = from.spec ?? {};
   const usesClusterDns =
     dnsPolicy === 'ClusterFirstWithHostNet' ||
@@ -112,11 +112,11 @@ async function findConnectionProblem(
   const suffix = stalled > 0 ? ` (${pluralize(stalled, 'stalled connection')})` : '';
   if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${suffix}`;
   if (to === undefined || flows.some(({ receivedBytes }) => receivedBytes > 0)) return undefined;
-  const listening = await listeningOn(evidence, to, result);
+  const listenStatus = await checkListening(evidence, to, result);
   // A pod with no listening socket at all is not reported, because it may be starting, or reopen its socket
   // for each client.
-  if (listening.state === 'wrongAddress' || listening.state === 'wrongPort')
-    return `the pod ${listening.text}`;
+  if (listenStatus.state === 'wrongAddress' || listenStatus.state === 'wrongPort')
+    return `the pod ${listenStatus.text}`;
   const failedAttempt = (await evidence.failedConnections()).find(
     (candidate) =>
       from &&
@@ -126,10 +126,10 @@ async function findConnectionProblem(
       evidence.nowMs - candidate.timeMs < recentMs,
   );
   const nodeName = to.spec?.nodeName ?? '';
-  if ((stalled > 0 || failedAttempt) && (await nodeDisruption(evidence, nodeName)))
+  if ((stalled > 0 || failedAttempt) && (await findNodeDisruption(evidence, nodeName)))
     return `its node ${nodeName} is unavailable${suffix}`;
-  if (failedAttempt?.backend?.result === 'refused' && listening.state !== 'listening')
+  if (failedAttempt?.backend?.result === 'refused' && listenStatus.state !== 'listening')
     return 'the pod refused the last connection';
-  const isCut = stalled > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
-  return isCut ? `the pod does not respond${suffix}` : undefined;
+  const isStalledByFault = stalled > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
+  return isStalledByFault ? `the pod does not respond${suffix}` : undefined;
 }

@@ -176,7 +176,7 @@ async function readActiveFaults(
 ): Promise<FaultRecord[]> {
   const spec = components(cluster).find(({ kind }) => kind === 'chaos');
   if (spec === undefined) return [];
-  const result = await queries.one(spec, (client, callOptions) =>
+  const result = await queries.query(spec, (client, callOptions) =>
     client.request(chaosMethods.list, { head: {}, payload: noBytes }, callOptions),
   );
   if ('value' in result)

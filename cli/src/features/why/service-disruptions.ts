@@ -7,7 +7,7 @@ import {
   diagnoseLostClients,
   type Finding,
   createFinding,
-  is,
+  isKind,
   readyCount,
   refOf,
   respondsToClients,
@@ -18,7 +18,7 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import { addressesOf, isFinished } from '@kubelab/network-policy';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
-import { findComponentFailure, faultFinding, instancesOf, kindFailure, podDisruption } from './disruptions.js';
+import { findComponentFailure, faultFinding, instancesOf, findKindFailure, podDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 
 /** Only connections more recent than this count as evidence of a Service's current health. */
@@ -41,7 +41,7 @@ export async function podsBehind(
 ): Promise<Record<'all' | 'ready', Pod[]>> {
   const { namespace } = refOf(service);
   const pods = await evidence.list('Pod', namespace);
-  const listedIn = (slices: readonly EndpointSlice[]) => {
+  const readyPodsIn = (slices: readonly EndpointSlice[]) => {
     const endpoints = slices
       .filter((slice) => serviceOf(slice) === keyOf(service))
       .flatMap((slice) => slice.endpoints ?? [])
@@ -51,13 +51,13 @@ export async function podsBehind(
       (pod) => !isFinished(pod) && [pod.metadata.name, ...addressesOf(pod)].some((key) => keys.has(key)),
     );
   };
-  const ready = listedIn(await evidence.list('EndpointSlice', namespace));
+  const ready = readyPodsIn(await evidence.list('EndpointSlice', namespace));
   if (Object.keys(service.spec?.selector ?? {}).length > 0)
     return { ready, all: pods.filter((pod) => selects(service, pod)) };
   if (ready.length > 0) return { ready, all: ready };
   const edits = await evidence.edits({ kind: 'EndpointSlice', namespace });
   const formerPods = edits.map(({ before }) =>
-    isKubeObject(before) && is('EndpointSlice', before) ? listedIn([before]) : [],
+    isKubeObject(before) && isKind('EndpointSlice', before) ? readyPodsIn([before]) : [],
   );
   return { ready, all: formerPods.findLast((listed) => listed.length > 0) ?? [] };
 }
@@ -102,17 +102,17 @@ export async function serviceDisruptions(
   const failedCount = causes.filter(({ state }) => state === 'broken').length;
   if (cause !== undefined && failedCount > 0) {
     // A frozen pod's kernel still accepts connections, so only response data proves that a pod is serving.
-    const isTotal = failedCount === ready.length && !responding.includes(true);
-    const text = isTotal
+    const affectsAll = failedCount === ready.length && !responding.includes(true);
+    const text = affectsAll
       ? 'does not respond'
       : `sends traffic to failed pods: ${failedCount} of ${pluralize(ready.length, 'ready endpoint')}`;
     findings.push(prependSymptom(ref, `${text}${suffix}`, cause));
   } else if (cause !== undefined) {
-    const isTotal = causes.length === ready.length && !isServing;
-    const observed = isTotal ? 'cannot be reached' : 'fails for some connections';
-    const predictedText = isTotal ? 'may be unreachable' : 'may fail for some connections';
+    const affectsAll = causes.length === ready.length && !isServing;
+    const observedText = affectsAll ? 'cannot be reached' : 'fails for some connections';
+    const predictedText = affectsAll ? 'may be unreachable' : 'may fail for some connections';
     findings.push({
-      ...prependSymptom(ref, `${isFailing ? observed : predictedText}${suffix}`, cause),
+      ...prependSymptom(ref, `${isFailing ? observedText : predictedText}${suffix}`, cause),
       state: isFailing ? 'broken' : 'doubtful',
     });
   } else if (stalled > 0 && !isServing && pathFindings.length === 0) {
@@ -152,7 +152,7 @@ function pathDisruptions(
   const { type, clusterIP } = service.spec ?? {};
   const findings: Finding[] = [];
   if (clusterIP !== 'None' && !evidence.isProxyInKernel) {
-    const total = kindFailure(evidence, 'kube-proxy');
+    const total = findKindFailure(evidence, 'kube-proxy');
     // Ignore the kube-proxy of a failed node, because no clients are running there.
     const [partial] = instancesOf(evidence, 'kube-proxy')
       .filter((name) => !findComponentFailure(evidence, name.replace('kube-proxy', 'node')))
@@ -162,7 +162,7 @@ function pathDisruptions(
       findings.push({ ...prependSymptom(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
   }
   const balancerFailure =
-    type === 'NodePort' || type === 'LoadBalancer' ? kindFailure(evidence, 'load-balancer') : undefined;
+    type === 'NodePort' || type === 'LoadBalancer' ? findKindFailure(evidence, 'load-balancer') : undefined;
   if (balancerFailure && !isInternal)
     findings.push(prependSymptom(ref, 'cannot be reached from outside the cluster', balancerFailure));
   const dnsFinding = dnsDisruption(evidence, service);
@@ -179,6 +179,6 @@ export function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Fi
       fault.answer !== undefined &&
       (!fault.names?.length || fault.names.some((name) => host.startsWith(`${name}.`))),
   );
-  const isTotal = instancesOf(evidence, 'dns').every((name) => dnsFault?.targets.includes(name));
-  return kindFailure(evidence, 'dns') ?? (dnsFault && faultFinding(dnsFault, isTotal ? 'broken' : 'doubtful'));
+  const affectsAll = instancesOf(evidence, 'dns').every((name) => dnsFault?.targets.includes(name));
+  return findKindFailure(evidence, 'dns') ?? (dnsFault && faultFinding(dnsFault, affectsAll ? 'broken' : 'doubtful'));
 }

@@ -48,7 +48,7 @@ function hasPodWithKey(pods: readonly Pod[], text: string): boolean {
  */
 export function findSource(
   objects: SourceObjects,
-  index: PolicyIndex,
+  policyIndex: PolicyIndex,
   { from, namespace }: { readonly from: string; readonly namespace: string },
 ): Source {
   const [name = '', prefix] = from.split('/').reverse();
@@ -57,14 +57,14 @@ export function findSource(
     return {
       name: 'the ingress controller',
       // If no ingress controller is running, a placeholder pod represents it.
-      pod: index.ingressServers[0]?.pod ?? ingressControllerAt(''),
+      pod: policyIndex.ingressServers[0]?.pod ?? ingressControllerAt(''),
       namespace,
       problem: findClassProblem(ingress, objects),
       usual: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
     };
   }
-  const isKind = prefix === undefined || ['pod', 'pods', 'po'].includes(prefix);
-  const pod = requireNamed(objects.pods, { kindName: 'pod', name, namespace: isKind ? namespace : prefix });
+  const usesGivenNamespace = prefix === undefined || ['pod', 'pods', 'po'].includes(prefix);
+  const pod = requireNamed(objects.pods, { kindName: 'pod', name, namespace: usesGivenNamespace ? namespace : prefix });
   const { phase = 'Pending' } = pod.status ?? {};
   return {
     name: `${pod.metadata.namespace}/${name}`,

@@ -85,7 +85,7 @@ export function findServicePort(
 ): ServicePort | undefined {
   if (port === undefined && ports.length === 1) return ports[0];
   return ports.find(
-    (listed) => (listed.protocol ?? 'TCP') === protocol && [listed.name, `${listed.port}`].includes(port),
+    (servicePort) => (servicePort.protocol ?? 'TCP') === protocol && [servicePort.name, `${servicePort.port}`].includes(port),
   );
 }
 

@@ -8,7 +8,7 @@ const security = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';
 export const policies = `${admissionPath}/validatingadmissionpolicies`;
 export const bindingsPath = `${admissionPath}/validatingadmissionpolicybindings`;
-export const inNamespace = 'namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}';
+export const namespaceSelector = 'namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}';
 export const secretCreationRule =
   "{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE]}";
 
@@ -96,7 +96,7 @@ export const admissionScenarios: readonly Scenario[] = [
         session,
         `
         POST ${policies} {metadata: {name: $NS}, spec: {paramKind: {apiVersion: v1, kind: ConfigMap},
-          matchConstraints: {${inNamespace}, resourceRules: [${secretCreationRule}]}, variables: [{name: size,
+          matchConstraints: {${namespaceSelector}, resourceRules: [${secretCreationRule}]}, variables: [{name: size,
           expression: 'size(object.data)'}], validations: [{expression: 'variables.size <=
           int(params.data.max)', messageExpression: '"has " + string(variables.size)', reason: Forbidden},
           {expression: 'object.metadata.name != "b"'}]}}
@@ -124,7 +124,7 @@ export const admissionScenarios: readonly Scenario[] = [
         session,
         `
         POST ${admissionPath}/validatingwebhookconfigurations {metadata: {name: $NS}, webhooks: [{name:
-          a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None, admissionReviewVersions:
+          a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None, admissionReviewVersions:
           [v1], clientConfig: {service: {namespace: $NS, name: absent}}, matchConditions: [{name: a,
           expression: 'object.metadata.labels.a == "a"'}]}]}
         settle

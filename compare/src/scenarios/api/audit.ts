@@ -2,10 +2,10 @@
 // step notation.
 
 import type { Scenario } from '../../contract.js';
-import { bindingsPath, inNamespace, policies, secretCreationRule } from './admission.js';
+import { bindingsPath, namespaceSelector, policies, secretCreationRule } from './admission.js';
 import { idleSpec, runScript, workload } from './script.js';
 
-const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None,
+const webhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],
             clientConfig: {service: {namespace: $NS, name: absent}}}`;
 
@@ -19,7 +19,7 @@ export const auditScenarios: readonly Scenario[] = [
         `
         MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {pod-security.kubernetes.io/audit:
           baseline}}}
-        POST ${policies} quiet {metadata: {name: $NS}, spec: {matchConstraints: {${inNamespace},
+        POST ${policies} quiet {metadata: {name: $NS}, spec: {matchConstraints: {${namespaceSelector},
           resourceRules: [${secretCreationRule}]}, validations: [{expression: 'true'}, {expression: 'false', message:
           never}], auditAnnotations: [{key: name, valueExpression: 'string(object.metadata.name)'}, {key:
           none, valueExpression: 'null'}]}}

@@ -4,11 +4,11 @@
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';
 
-const longAgo = "'2001-01-01T00:00:00Z'";
+const oldTimestamp = "'2001-01-01T00:00:00Z'";
 const runningStatus = 'ready: true, started: true, restartCount: 1, state: {running: {}}';
 const completedStatus = 'state: {terminated: {exitCode: 0, reason: Completed}}';
 const crashingStatus = `restartCount: 2, state: {waiting: {reason: CrashLoopBackOff}},
-            lastState: {terminated: {exitCode: 1, finishedAt: ${longAgo}}}`;
+            lastState: {terminated: {exitCode: 1, finishedAt: ${oldTimestamp}}}`;
 
 export const columnScenarios: readonly Scenario[] = [
   {
@@ -50,7 +50,7 @@ export const columnScenarios: readonly Scenario[] = [
         session,
         `
         POST v1/events?dryRun=All table {metadata: {name: a}, involvedObject: {kind: Pod, namespace: $NS},
-          message: ' a ', reportingComponent: b, reportingInstance: c, firstTimestamp: ${longAgo}}
+          message: ' a ', reportingComponent: b, reportingInstance: c, firstTimestamp: ${oldTimestamp}}
         POST v1/events quiet {metadata: {name: a}, involvedObject: {kind: Pod, name: a, namespace: $NS},
           reportingComponent: b}
         GET v1/events?fieldSelector=source%3Db table

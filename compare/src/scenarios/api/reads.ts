@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';
 
-const network = '/apis/networking.k8s.io/v1';
+const networkingPath = '/apis/networking.k8s.io/v1';
 
 export const readScenarios: readonly Scenario[] = [
   {
@@ -138,21 +138,21 @@ export const readScenarios: readonly Scenario[] = [
         session,
         `
         POST v1/services {metadata: {name: a}, spec: {clusterIP: 10.96.0.77, ports: [{port: 80}]}}
-        GET ${network}/ipaddresses/10.96.0.77
+        GET ${networkingPath}/ipaddresses/10.96.0.77
         POST v1/services {metadata: {name: b}, spec: {clusterIP: 10.96.0.77, ports: [{port: 80}]}}
         DELETE v1/services/a
-        GET ${network}/ipaddresses/10.96.0.77
-        POST ${network}/ipaddresses {metadata: {name: 10.96.0.77}, spec: {parentRef: {resource: things,
+        GET ${networkingPath}/ipaddresses/10.96.0.77
+        POST ${networkingPath}/ipaddresses {metadata: {name: 10.96.0.77}, spec: {parentRef: {resource: things,
           name: a}}}
         POST v1/services {metadata: {name: b}, spec: {clusterIP: 10.96.0.77, ports: [{port: 80}]}}
         POST v1/services {metadata: {name: b}, spec: {clusterIP: 10.99.0.5, ports: [{port: 80}]}}
-        POST ${network}/servicecidrs {metadata: {name: $NS}, spec: {cidrs: [10.99.0.0/28]}}
+        POST ${networkingPath}/servicecidrs {metadata: {name: $NS}, spec: {cidrs: [10.99.0.0/28]}}
         settle
-        GET ${network}/servicecidrs/$NS
+        GET ${networkingPath}/servicecidrs/$NS
         POST v1/services {metadata: {name: b}, spec: {clusterIP: 10.99.0.5, ports: [{port: 80}]}}
-        DELETE ${network}/servicecidrs/$NS
+        DELETE ${networkingPath}/servicecidrs/$NS
         settle
-        GET ${network}/servicecidrs/$NS
+        GET ${networkingPath}/servicecidrs/$NS
         POST v1/services {metadata: {name: c}, spec: {clusterIP: 10.99.0.6, ports: [{port: 80}]}}
         DELETE v1/services/b quiet`,
       ),

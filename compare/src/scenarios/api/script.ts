@@ -45,7 +45,7 @@ export function scripted(name: string, steps: string): Scenario {
 
 /** The steps that are not plain requests, by their first word. */
 const actionsByVerb = new Map<string, (session: Session, words: string[]) => Promise<void>>([
-  ['kubectl', kubectl],
+  ['kubectl', runKubectl],
   ['create', (session, words) => session.create(...[yaml(words.join(' '))].flat().filter(isObject))],
   ['watch', watch],
   ['step', async (session, [number]) => session.record(`step ${number}`, true)],
@@ -60,7 +60,7 @@ const actionsByVerb = new Map<string, (session: Session, words: string[]) => Pro
   ['gone', (session, [target = '']) => untilGone(session, target, 120_000)],
 ]);
 
-function kubectl(session: Session, words: string[]): Promise<void> {
+function runKubectl(session: Session, words: string[]): Promise<void> {
   const [command = '', input] = words.join(' ').split(' < ');
   return session.kubectl(command, input && JSON.stringify(yaml(input)));
 }
@@ -88,10 +88,10 @@ function requestOf(step: string, namespace: string): Request {
   const [, head = '', body] = /^(.*?)(?: ([[{].*))?$/.exec(step) ?? [];
   const [verb = '', target = '', ...options] = head.split(' ');
   const headerPairs = options.filter((option) => option.includes(':')).map((option) => option.split(/:(.*)/));
-  const inNamespace = target.replace(/(?<=^|\/)v\d\w*\//, `$&namespaces/${namespace}/`);
+  const namespacedPath = target.replace(/(?<=^|\/)v\d\w*\//, `$&namespaces/${namespace}/`);
   return {
     method: patches.has(verb) ? 'PATCH' : verb,
-    path: target.startsWith('/') ? target : `/${target.startsWith('v1/') ? 'api' : 'apis'}/${inNamespace}`,
+    path: target.startsWith('/') ? target : `/${target.startsWith('v1/') ? 'api' : 'apis'}/${namespacedPath}`,
     headers: {
       'content-type': patches.get(verb) ?? 'application/json',
       ...(options.includes('table') ? { accept: tableType } : {}),

@@ -26,10 +26,10 @@ export const certificateScenarios: readonly Scenario[] = [
           MERGE ${csrsPath}/$NS-${seconds}/approval quiet {status: {conditions: [${approvedCondition}]}}`,
         );
         const target = `certificatesigningrequests/${session.namespace}-${seconds}`;
-        const issued = async () =>
+        const readCertificate = async () =>
           (await session.get<CertificateSigningRequest>(target))?.status?.certificate ?? '';
-        await session.until('it is signed', issued);
-        const { validFrom, validTo, keyUsage, ca } = new X509Certificate(atob(await issued()));
+        await session.until('it is signed', readCertificate);
+        const { validFrom, validTo, keyUsage, ca } = new X509Certificate(atob(await readCertificate()));
         const backdatedMinutes = Math.round((Date.now() - Date.parse(validFrom)) / 60_000);
         session.record('certificate', {
           backdatedMinutes,

@@ -2,13 +2,13 @@
 // kubelab, and the results are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { bindingsPath, inNamespace, policies, secretCreationRule } from '../api/admission.js';
+import { bindingsPath, namespaceSelector, policies, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
 import { grantAllVerbs, podYaml } from './parts.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
-const selectorsFor = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
+const selectorsFor = (name: string) => `${namespaceSelector}, objectSelector: {matchLabels: {case: ${name}}}`;
 const denyAll = "validations: [{expression: 'false'}]";
 const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${denyAll}`;
 const param = (extraFields = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${extraFields}}`;

@@ -6,11 +6,11 @@ import { scripted } from '../api/script.js';
 import { grantAllVerbs, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, tryPod } from './parts.js';
 
 const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
-const ingressClasses = '/apis/networking.k8s.io/v1/ingressclasses';
+const ingressClassesPath = '/apis/networking.k8s.io/v1/ingressclasses';
 const storageClasses = '/apis/storage.k8s.io/v1/storageclasses';
-const ingressClass = (
+const createDefaultIngressClass = (
   name: string,
-) => `POST ${ingressClasses} quiet {metadata: {name: $NS-${name}, annotations:
+) => `POST ${ingressClassesPath} quiet {metadata: {name: $NS-${name}, annotations:
       {ingressclass.kubernetes.io/is-default-class: 'true'}}, spec: {controller: a.io/b}}`;
 const storageClass = (
   name: string,
@@ -22,7 +22,7 @@ const security = 'pod-security.kubernetes.io';
 const betaClassAnnotation = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 const mirrorPodMetadata = `name: a, ${mirrorAnnotation}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
-const mirrorPod = (spec: string, container = '') =>
+const dryRunMirrorPod = (spec: string, container = '') =>
   `POST v1/pods?dryRun=All ${asNode} ${podYaml(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
 const cpuLimit = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
 
@@ -33,10 +33,10 @@ export const pluginScenarios: readonly Scenario[] = [
     scripted(
       'plugin-default-classes',
       `
-    ${ingressClass('a')}
+    ${createDefaultIngressClass('a')}
     ${storageClass('a')}
     settle
-    ${ingressClass('b')}
+    ${createDefaultIngressClass('b')}
     ${storageClass('b')}
     POST ${priorityClasses} {metadata: {name: $NS-a}, value: 5, globalDefault: true, preemptionPolicy: Never}
     settle
@@ -190,13 +190,13 @@ export const pluginScenarios: readonly Scenario[] = [
     POST /api/v1/nodes quiet ${asNode} {metadata: {name: $NS}}
     POST v1/pods quiet ${podYaml('', '', 'name: b')}
     settle
-    ${mirrorPod('volumes: [{name: v, configMap: {name: a}}]')}
-    ${mirrorPod('hostname: a', 'envFrom: [{configMapRef: {name: a}}]')}
-    ${mirrorPod('volumes: [{name: v, csi: {driver: a}}]')}
-    ${mirrorPod('volumes: [{name: v, persistentVolumeClaim: {claimName: a}}]')}
-    ${mirrorPod(`volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {${pvcSpec('1')}}}}}]`)}
-    ${mirrorPod('volumes: [{name: v, glusterfs: {endpoints: a, path: a}}]')}
-    ${mirrorPod('resourceClaims: [{name: a, resourceClaimName: a}]')}
+    ${dryRunMirrorPod('volumes: [{name: v, configMap: {name: a}}]')}
+    ${dryRunMirrorPod('hostname: a', 'envFrom: [{configMapRef: {name: a}}]')}
+    ${dryRunMirrorPod('volumes: [{name: v, csi: {driver: a}}]')}
+    ${dryRunMirrorPod('volumes: [{name: v, persistentVolumeClaim: {claimName: a}}]')}
+    ${dryRunMirrorPod(`volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {${pvcSpec('1')}}}}}]`)}
+    ${dryRunMirrorPod('volumes: [{name: v, glusterfs: {endpoints: a, path: a}}]')}
+    ${dryRunMirrorPod('resourceClaims: [{name: a, resourceClaimName: a}]')}
     MERGE v1/pods/b ${asNode} {metadata: {labels: {a: b}}}
     MERGE v1/pods/b/status ${asNode} {status: {message: a}}
     MERGE v1/pods/b/resize ${asNode} {}

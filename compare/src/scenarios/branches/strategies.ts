@@ -17,7 +17,7 @@ const postAccessReview = (selector: string) =>
 const dryRunService = (spec: string) =>
   `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
 
-const metrics = (
+const hpaMetricsYaml = (
   side: string,
   averageType: string,
   utilization: string,
@@ -50,9 +50,9 @@ export const strategyScenarios: readonly Scenario[] = [
     'strategy-autoscaler-versions',
     `
     POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${hpaFields}, behavior: {scaleUp: {}}, metrics:
-      ${metrics('target', 'type: AverageValue,', 'type: Utilization,')}}}
+      ${hpaMetricsYaml('target', 'type: AverageValue,', 'type: Utilization,')}}}
     condition horizontalpodautoscalers/a FailedGetScale
-    MERGE autoscaling/v2/horizontalpodautoscalers/a/status quiet {status: {currentMetrics: ${metrics('current', '', '')}}}
+    MERGE autoscaling/v2/horizontalpodautoscalers/a/status quiet {status: {currentMetrics: ${hpaMetricsYaml('current', '', '')}}}
     GET autoscaling/v1/horizontalpodautoscalers/a
     JSON autoscaling/v2/horizontalpodautoscalers/a quiet [{op: add, path: /spec/metrics/1/object/target/value, value: 1}]
     MERGE autoscaling/v1/horizontalpodautoscalers/a quiet {spec: {targetCPUUtilizationPercentage: 6}}

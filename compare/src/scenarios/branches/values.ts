@@ -68,7 +68,7 @@ function cronJobRequest(text: string, namespace: string): Request {
   return {
     path: `/apis/batch/v1/namespaces/${namespace}/cronjobs?dryRun=All`,
     body: { metadata: { name: 'a' }, spec: { schedule: text, jobTemplate } },
-    select: messageOf,
+    select: errorMessageOrCode,
   };
 }
 
@@ -84,11 +84,11 @@ function capacityRequest(text: string, namespace: string): Request {
     select: (response) =>
       response.code === 201 && isObject(response.body)
         ? stored(response.body.maximumVolumeSize)
-        : messageOf(response),
+        : errorMessageOrCode(response),
   };
 }
 
-const messageOf = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) ? body.message : code);
+const errorMessageOrCode = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) ? body.message : code);
 
 function generateScenario(name: string, generate: (random: Random) => string, requestOf: typeof cronJobRequest): Scenario {
   const { random } = createSimulation({ seed: 1 });

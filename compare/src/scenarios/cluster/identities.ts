@@ -3,7 +3,7 @@
 
 import type { CertificateSigningRequest, Secret } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
-import { manifest, withLabel } from './objects.js';
+import { makeManifest, withLabel } from './objects.js';
 
 /** O=system:nodes, CN=system:node:new */
 const nodeCsr = `-----BEGIN CERTIFICATE REQUEST-----
@@ -24,8 +24,8 @@ iq62OxbTGz1HMilghw==
 -----END CERTIFICATE REQUEST-----
 `;
 
-const role = (identity: { name: string; labels?: object }, fields: object) =>
-  manifest('rbac.authorization.k8s.io/v1', 'ClusterRole', identity, fields);
+const role = (metadata: { name: string; labels?: object }, fields: object) =>
+  makeManifest('rbac.authorization.k8s.io/v1', 'ClusterRole', metadata, fields);
 const readRules = (...resources: string[]) => ({
   rules: resources.map((resource) => ({ apiGroups: [''], resources: [resource], verbs: ['get'] })),
 });
@@ -36,14 +36,14 @@ export const identityScenarios: readonly Scenario[] = [
     covers: ['serviceaccount-token'],
     async run(session) {
       const tokenSecret = (name: string) =>
-        manifest(
+        makeManifest(
           'v1',
           'Secret',
           { name, annotations: { 'kubernetes.io/service-account.name': name } },
           { type: 'kubernetes.io/service-account-token' },
         );
       await session.create(
-        ...['robot', 'listed'].map((name) => manifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
+        ...['robot', 'listed'].map((name) => makeManifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
         ...['robot', 'listed', 'nobody'].map(tokenSecret),
       );
       await session.snapshot('filled', { random: ['Secret.data'] });
@@ -97,7 +97,7 @@ export const identityScenarios: readonly Scenario[] = [
       for (const [suffix, pem, signer, usages, decision] of csrCases) {
         const name = `${session.namespace}-${suffix}`;
         const spec = { request: btoa(pem), signerName: `kubernetes.io/${signer}`, usages };
-        await session.create(manifest('certificates.k8s.io/v1', 'CertificateSigningRequest', name, { spec }));
+        await session.create(makeManifest('certificates.k8s.io/v1', 'CertificateSigningRequest', name, { spec }));
         if (decision !== undefined) await session.kubectl(['certificate', decision, name]);
       }
       for (const suffix of ['user', 'node'])
@@ -123,12 +123,12 @@ export const identityScenarios: readonly Scenario[] = [
       await session.request({
         method: 'POST',
         path: configMapsPath,
-        body: manifest('v1', 'ConfigMap', 'cluster-info', { data: { kubeconfig: 'kind: Config' } }),
+        body: makeManifest('v1', 'ConfigMap', 'cluster-info', { data: { kubeconfig: 'kind: Config' } }),
       });
       const expirations = { future: '2999-01-01T00:00:00Z', passed: '2001-01-01T00:00:00Z', broken: 'soon' };
-      for (const [id, expiration] of Object.entries(expirations)) {
+      for (const [tokenId, expiration] of Object.entries(expirations)) {
         const stringData = {
-          'token-id': id,
+          'token-id': tokenId,
           'token-secret': '0123456789abcdef',
           'usage-bootstrap-signing': 'true',
           expiration,
@@ -136,7 +136,7 @@ export const identityScenarios: readonly Scenario[] = [
         await session.request({
           method: 'POST',
           path: secrets,
-          body: manifest('v1', 'Secret', `bootstrap-token-${id}`, {
+          body: makeManifest('v1', 'Secret', `bootstrap-token-${tokenId}`, {
             type: 'bootstrap.kubernetes.io/token',
             stringData,
           }),

@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
-import { manifest, makePod, requesting, makeService, storageFactories } from './objects.js';
+import { makeManifest, makePod, requesting, makeService, storageFactories } from './objects.js';
 import { prepare, remove, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
 
 const quota = (name: string, hard: object, spec: object = {}) =>
-  manifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
+  makeManifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
 const withFinalizer = { name: 'held', finalizers: ['example.com/hold'] };
 
 function waitForConditions(session: Session): Promise<void> {
@@ -48,9 +48,9 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await session.create(
-        manifest('v1', 'ConfigMap', withFinalizer),
-        manifest('v1', 'Secret', 'plain'),
-        manifest('rbac.authorization.k8s.io/v1', 'Role', withFinalizer),
+        makeManifest('v1', 'ConfigMap', withFinalizer),
+        makeManifest('v1', 'Secret', 'plain'),
+        makeManifest('rbac.authorization.k8s.io/v1', 'Role', withFinalizer),
       );
       await session.delete(`namespaces/${session.namespace}`);
       await waitForConditions(session);
@@ -67,7 +67,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await schedule(session, makePod('web', { terminationGracePeriodSeconds: 12 }));
-      await session.create(manifest('v1', 'ConfigMap', 'settings'));
+      await session.create(makeManifest('v1', 'ConfigMap', 'settings'));
       await session.kubelet.holdTermination(true);
       await session.delete(`namespaces/${session.namespace}`);
       await waitForConditions(session);
@@ -144,10 +144,10 @@ export const namespaceScenarios: readonly Scenario[] = [
       );
       for (const name of ['a', 'b'])
         await session.create(
-          manifest('v1', 'ConfigMap', name),
+          makeManifest('v1', 'ConfigMap', name),
           makeService(name, { type: 'NodePort', selector: undefined }),
           makePvc(name),
-          manifest('rbac.authorization.k8s.io/v1', 'Role', name),
+          makeManifest('rbac.authorization.k8s.io/v1', 'Role', name),
         );
       await session.snapshot('full', ignoreEventCounts);
       await session.patch('services/a', { spec: { type: 'ClusterIP' } });
@@ -194,14 +194,14 @@ export const namespaceScenarios: readonly Scenario[] = [
       ];
       await prepare(
         session,
-        manifest('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `bolts.${group}`, {
+        makeManifest('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `bolts.${group}`, {
           spec: { group, versions, scope: 'Namespaced', names: { kind: 'Bolt', plural: 'bolts' } },
         }),
       );
       // Waits for Kubernetes' next discovery (every 30 s). A quota that is created before the new kind is
       // discovered gets its usage only after five minutes.
       await sleep(35_000);
-      const makeBolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
+      const makeBolt = (name: string) => makeManifest(`${group}/v1`, 'Bolt', name);
       const quotaKey = `count/bolts.${group}`;
       const waitForUsage = (count: string) =>
         session.until(
@@ -222,7 +222,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['resourcequota'],
     async run(session) {
       const claim = (name: string, request: object) =>
-        manifest('resource.k8s.io/v1', 'ResourceClaim', name, {
+        makeManifest('resource.k8s.io/v1', 'ResourceClaim', name, {
           spec: { devices: { requests: [{ name, ...request }] } },
         });
       const gpuRequest = (count: number) => ({ deviceClassName: 'gpu', count });
@@ -258,7 +258,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     async run(session) {
       await session.create(
         makePod(withFinalizer, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
-        manifest('v1', 'ConfigMap', 'settings'),
+        makeManifest('v1', 'ConfigMap', 'settings'),
       );
       await untilRunning(session, 'held');
       await session.delete(`namespaces/${session.namespace}`);

@@ -3,7 +3,7 @@
 
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, manifest, makePod, requesting, makeService } from './objects.js';
+import { appMetadata, makeManifest, makePod, requesting, makeService } from './objects.js';
 import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
@@ -179,7 +179,7 @@ export const nodeScenarios: readonly Scenario[] = [
     covers: ['node-lifecycle', 'ttl'],
     exclusive: true,
     async run(session) {
-      await prepare(session, manifest('v1', 'Node', 'a'));
+      await prepare(session, makeManifest('v1', 'Node', 'a'));
       await schedule(session, makePod('web'));
       await session.snapshot('registered');
       await session.kubectl('get nodes');

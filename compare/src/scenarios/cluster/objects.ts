@@ -6,11 +6,11 @@ export const hostLabel = 'kubernetes.io/hostname';
 /** A name, or the whole metadata. */
 type NameOrMetadata = string | { readonly name: string; readonly [field: string]: unknown };
 
-export function manifest(apiVersion: string, kind: string, identity: NameOrMetadata, fields: object = {}) {
+export function makeManifest(apiVersion: string, kind: string, nameOrMetadata: NameOrMetadata, fields: object = {}) {
   return {
     apiVersion,
     kind,
-    metadata: typeof identity === 'string' ? { name: identity } : identity,
+    metadata: typeof nameOrMetadata === 'string' ? { name: nameOrMetadata } : nameOrMetadata,
     ...fields,
   };
 }
@@ -22,13 +22,13 @@ export const withContainer = (fields: object) => ({ containers: [{ name: 'main',
 
 export const requesting = (requests: object) => withContainer({ resources: { requests } });
 
-export const makePod = (identity: NameOrMetadata, spec: object = {}) =>
-  manifest('v1', 'Pod', identity, { spec: { ...withContainer({}), ...spec } });
+export const makePod = (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
+  makeManifest('v1', 'Pod', nameOrMetadata, { spec: { ...withContainer({}), ...spec } });
 
-export const makeService = (identity: NameOrMetadata, spec: object = {}) =>
-  manifest('v1', 'Service', identity, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
+export const makeService = (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
+  makeManifest('v1', 'Service', nameOrMetadata, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
 
-export const mounting = (...claimNames: string[]) => ({
+export const withPvcVolumes = (...claimNames: string[]) => ({
   volumes: claimNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
 });
 
@@ -43,15 +43,15 @@ export function storageFactories(storageClassName: string) {
   return {
     driver,
     storageClass: (fields: object = {}) =>
-      manifest('storage.k8s.io/v1', 'StorageClass', storageClassName, { provisioner: driver, ...fields }),
-    makePvc: (identity: NameOrMetadata, spec: object = {}) =>
-      manifest('v1', 'PersistentVolumeClaim', identity, {
+      makeManifest('storage.k8s.io/v1', 'StorageClass', storageClassName, { provisioner: driver, ...fields }),
+    makePvc: (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
+      makeManifest('v1', 'PersistentVolumeClaim', nameOrMetadata, {
         spec: { ...shared, ...storageRequest('1Gi'), ...spec },
       }),
     volume: (name: string, spec: object = {}, metadata: object = {}) => {
       const defaults = { ...shared, capacity: { storage: '1Gi' }, csi: { driver, volumeHandle: name } };
-      const identity = { name: `${storageClassName}-${name}`, ...metadata };
-      return manifest('v1', 'PersistentVolume', identity, { spec: { ...defaults, ...spec } });
+      const nameOrMetadata = { name: `${storageClassName}-${name}`, ...metadata };
+      return makeManifest('v1', 'PersistentVolume', nameOrMetadata, { spec: { ...defaults, ...spec } });
     },
   };
 }

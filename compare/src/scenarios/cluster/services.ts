@@ -2,7 +2,7 @@
 // are compared.
 
 import type { Scenario } from '../../contract.js';
-import { appMetadata, withContainer, inZone, manifest, makePod, makeService } from './objects.js';
+import { appMetadata, withContainer, inZone, makeManifest, makePod, makeService } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
@@ -161,7 +161,7 @@ export const serviceScenarios: readonly Scenario[] = [
       ];
       await session.create(
         makeService('db', { selector: undefined, ports }),
-        manifest('v1', 'Endpoints', { ...appMetadata('db'), annotations: { note: 'kept' } }, { subsets }),
+        makeManifest('v1', 'Endpoints', { ...appMetadata('db'), annotations: { note: 'kept' } }, { subsets }),
       );
       await session.snapshot('mirrored');
       await session.patch('endpoints/db', {
@@ -263,7 +263,7 @@ export const serviceScenarios: readonly Scenario[] = [
       const target = `servicecidrs/${session.namespace}`;
       await prepare(
         session,
-        manifest('networking.k8s.io/v1', 'ServiceCIDR', session.namespace, {
+        makeManifest('networking.k8s.io/v1', 'ServiceCIDR', session.namespace, {
           spec: { cidrs: ['10.97.0.0/24'] },
         }),
       );

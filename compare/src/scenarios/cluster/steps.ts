@@ -31,8 +31,8 @@ export function untilPhase(session: Session, target: string, phase: string): Pro
 
 export const untilRunning = (session: Session, pod: string) => untilPhase(session, `pods/${pod}`, 'Running');
 
-export function untilGone(session: Session, target: string, limitMs?: number): Promise<void> {
-  return session.until(`${target} is gone`, async () => (await session.get(target)) === undefined, limitMs);
+export function untilGone(session: Session, target: string, timeoutMs?: number): Promise<void> {
+  return session.until(`${target} is gone`, async () => (await session.get(target)) === undefined, timeoutMs);
 }
 
 export function untilEvent(session: Session, reason: string): Promise<void> {

@@ -5,8 +5,8 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario } from '../../contract.js';
 import {
   hostLabel,
-  manifest,
-  mounting,
+  makeManifest,
+  withPvcVolumes,
   makePod,
   storageFactories,
   storageRequest,
@@ -108,7 +108,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
       await createBoundPvcs(session, makePvc('data'));
-      await schedule(session, makePod('web', mounting('data')));
+      await schedule(session, makePod('web', withPvcVolumes('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
       await session.snapshot('protected again');
@@ -158,7 +158,7 @@ export const volumeScenarios: readonly Scenario[] = [
         await session.create(makePvc(name));
       }
       await session.snapshot('waiting', ignoreEventCounts);
-      await prepare(session, makePod('web', { ...mounting('late'), schedulerName: 'other' }));
+      await prepare(session, makePod('web', { ...withPvcVolumes('late'), schedulerName: 'other' }));
       await session.kubectl('label pvc late seen=again');
       await session.snapshot('a pod waits', ignoreEventCounts);
     },
@@ -187,7 +187,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const target = `volumeattributesclasses/${session.namespace}`;
       await prepare(
         session,
-        manifest('storage.k8s.io/v1', 'VolumeAttributesClass', session.namespace, {
+        makeManifest('storage.k8s.io/v1', 'VolumeAttributesClass', session.namespace, {
           driverName: driver,
           parameters: { iops: '100' },
         }),
@@ -238,7 +238,7 @@ export const volumeScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
       await prepare(session, volume('data'));
       await createBoundPvcs(session, makePvc('data'));
-      await schedule(session, makePod('first', { ...mounting('data'), nodeName: 'a' }));
+      await schedule(session, makePod('first', { ...withPvcVolumes('data'), nodeName: 'a' }));
       const findAttachment = async (node: string) =>
         (await session.list('volumeattachments')).find(({ spec }) => propertiesOf(spec).nodeName === node);
       await session.until('an attachment', () => findAttachment('a'));
@@ -246,7 +246,7 @@ export const volumeScenarios: readonly Scenario[] = [
         status: { attached: true },
       });
       await untilEvent(session, 'SuccessfulAttachVolume');
-      await schedule(session, makePod('second', { ...mounting('data'), nodeName: 'b' }));
+      await schedule(session, makePod('second', { ...withPvcVolumes('data'), nodeName: 'b' }));
       await untilEvent(session, 'FailedAttachVolume');
       await session.snapshot('attached to one node');
       await remove(session, 'pods/first');

@@ -6,10 +6,10 @@ import { valueAt } from '@kubelab/world/helpers';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { sendChanges } from '../requests/send-changes.js';
 
-const makePodSample = (spec: string, only: readonly string[], extraValues: Sample['extraValues'] = {}): Sample => ({
+const makePodSample = (spec: string, onlyPaths: readonly string[], extraValues: Sample['extraValues'] = {}): Sample => ({
   kind: 'v1 Pod',
   body: `spec: {automountServiceAccountToken: false, ${spec}}`,
-  only,
+  onlyPaths,
   extraValues,
   createOnly: true,
 });
@@ -44,7 +44,7 @@ const samples: readonly Sample[] = [
   {
     kind: 'networking.k8s.io/v1 NetworkPolicy',
     body: 'spec: {podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}',
-    only: [],
+    onlyPaths: [],
     extraValues: {
       'spec.ingress.0.from.0.ipBlock.cidr': ['10.0.0.1/8', '010.0.0.0/8', '::ffff:10.0.0.0/104', 'FD00::/8'],
     },
@@ -52,19 +52,19 @@ const samples: readonly Sample[] = [
   {
     kind: 'v1 Service',
     body: 'spec: {type: ExternalName, externalName: a}',
-    only: ['metadata.name'],
+    onlyPaths: ['metadata.name'],
     extraValues: { 'metadata.name': ['1st'] },
     createOnly: true,
   },
   {
     kind: 'storage.k8s.io/v1 CSINode',
     body: 'spec: {drivers: [{name: a, nodeID: a, allocatable: {count: 1}}]}',
-    only: ['spec.drivers.0.allocatable', 'spec.drivers.0.nodeID'],
+    onlyPaths: ['spec.drivers.0.allocatable', 'spec.drivers.0.nodeID'],
   },
   {
     kind: 'apps/v1 StatefulSet',
     body: `spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {${containersYaml}}}}`,
-    only: ['spec.updateStrategy'],
+    onlyPaths: ['spec.updateStrategy'],
     createOnly: true,
   },
 ];

@@ -7,7 +7,7 @@ import { header } from '../usage/parts.js';
 import { register, withWebhook } from '../usage/webhooks.js';
 import { joinSteps } from './parts.js';
 
-const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
+const ownerReference = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const pvcSpecPrefix = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
 const podTemplateYaml = (extraFields: string) => `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
 
@@ -70,7 +70,7 @@ const mutations: Readonly<Record<string, object>> = {
   managers: { op: 'remove', path: '/metadata/managedFields/0/fieldsType' },
   owners: { op: 'copy', from: '/metadata/ownerReferences/0', path: '/metadata/ownerReferences/-' },
 };
-const ingresses = 'networking.k8s.io/v1/ingresses';
+const ingressesPath = 'networking.k8s.io/v1/ingresses';
 const ingressSpec = 'spec: {ingressClassName: a, defaultBackend: {resource: {kind: A, name: a}}}';
 
 const containerPatches = [
@@ -107,8 +107,8 @@ export const verbScenarios: readonly Scenario[] = [
     DELETE v1/secrets/b?resourceVersion=a&dryRun=All&gracePeriodSeconds=a
     DELETE v1/secrets/b?propagationPolicy=Orphan {}
     DELETE v1/secrets/c {ignoreStoreReadErrorWithClusterBreakingPotential: true, dryRun: [All]}
-    MERGE v1/secrets/d {metadata: {ownerReferences: [${owner}, ${owner}], finalizers: [a.io/a]}}
-    PUT v1/secrets/e {metadata: {name: e, ownerReferences: [${owner}, ${owner}]}}
+    MERGE v1/secrets/d {metadata: {ownerReferences: [${ownerReference}, ${ownerReference}], finalizers: [a.io/a]}}
+    PUT v1/secrets/e {metadata: {name: e, ownerReferences: [${ownerReference}, ${ownerReference}]}}
     MERGE v1/secrets/e {metadata: {managedFields: [{}, {}]}}
     DELETE v1/secrets/d
     MERGE v1/secrets/d {metadata: {deletionGracePeriodSeconds: 5}}
@@ -164,13 +164,13 @@ export const verbScenarios: readonly Scenario[] = [
       return { allowed: true, patchType: 'JSONPatch', patch };
     },
     `
-    POST ${ingresses} {metadata: {name: a, ownerReferences: [${owner}]}, ${ingressSpec}}
+    POST ${ingressesPath} {metadata: {name: a, ownerReferences: [${ownerReference}]}, ${ingressSpec}}
     ${register('Mutating', 'operations: [CREATE, UPDATE], resources: [ingresses, ingresses/status]')}
     ${joinSteps(
       Object.keys(mutations).flatMap((name) => [
-        `POST ${ingresses}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${owner}]}, ${ingressSpec}}`,
-        `MERGE ${ingresses}/a?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
-        `MERGE ${ingresses}/a/status?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
+        `POST ${ingressesPath}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${ownerReference}]}, ${ingressSpec}}`,
+        `MERGE ${ingressesPath}/a?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
+        `MERGE ${ingressesPath}/a/status?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
       ]),
     )}`,
   ),
@@ -179,8 +179,8 @@ export const verbScenarios: readonly Scenario[] = [
     ({ object }) => ({ allowed: true, warnings: [`generation ${object?.metadata.generation}`] }),
     `
     ${register('Validating', 'operations: [CREATE, UPDATE], resources: [ingresses]')}
-    POST ${ingresses} {metadata: {name: a}, ${ingressSpec}}
-    MERGE ${ingresses}/a {spec: {ingressClassName: b}}
-    MERGE ${ingresses}/a {}`,
+    POST ${ingressesPath} {metadata: {name: a}, ${ingressSpec}}
+    MERGE ${ingressesPath}/a {spec: {ingressClassName: b}}
+    MERGE ${ingressesPath}/a {}`,
   ),
 ];

@@ -1,9 +1,9 @@
 // Generates single-field changes of sample objects (subjects), to compare the validation and defaulting of
 // Kubernetes and kubelab.
 
-import { deepEqual, type FieldType, isObject, knowsField, objectType } from '@kubelab/api';
+import { deepEqual, type FieldType, isObject, versionHasField, objectType } from '@kubelab/api';
 import type { Subject } from '@kubelab/e2e/samples';
-import { edgeCaseValues, otherValue, undecodableValues } from './values.js';
+import { edgeCaseValues, pickOtherValue, undecodableValues } from './values.js';
 
 /** The change of one field. */
 export interface Change {
@@ -31,7 +31,7 @@ function* walkFields({ path, type, value, key }: FieldNode): Generator<FieldNode
   const children =
     type.is === 'object' && isObject(value)
       ? [...objectType(type.name).values()]
-          .filter((field) => knowsField({}, type.name, field))
+          .filter((field) => versionHasField({}, type.name, field))
           .map((field) => ({
             path: [...path, field.name],
             type: field.type,
@@ -60,17 +60,17 @@ const kindSpecificMetadata = /^metadata\.(name|generateName|finalizers)$/;
  * Fields that kubelab supports and Kubernetes 1.34 does not. They are skipped here; see the scenario
  * `fields-later`.
  */
-const laterFields =
+const newerFieldsPattern =
   /\.(Container\.restartPolicy(Rules)?|hostnameOverride|tolerance|serviceAccountTokenInSecrets|\w+SetStrategy\.maxUnavailable)$/;
 
 function shouldChange(
-  { sample: { only, skip = [], fixedPaths = [] } }: Subject,
+  { sample: { onlyPaths, skip = [], fixedPaths = [] } }: Subject,
   { path, key }: FieldNode,
 ): boolean {
   const dottedPath = path.join('.');
-  if (laterFields.test(key) || fixedPaths.includes(dottedPath) || skip.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
+  if (newerFieldsPattern.test(key) || fixedPaths.includes(dottedPath) || skip.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
     return false;
-  if (only !== undefined) return only.some((prefix) => `${dottedPath}.`.startsWith(`${prefix}.`));
+  if (onlyPaths !== undefined) return onlyPaths.some((prefix) => `${dottedPath}.`.startsWith(`${prefix}.`));
   return (
     kindSpecificMetadata.test(dottedPath) ||
     !/^(apiVersion|kind|metadata)\b|\.metadata\.(?!labels|annotations|name$)/.test(dottedPath)
@@ -111,16 +111,16 @@ function generateFieldChanges(
     ...new Set(valuesElsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
   ];
   const alternativeValue =
-    currentValue === undefined ? (valuesElsewhere[0] ?? otherValue(type, currentValue)) : otherValue(type, currentValue);
+    currentValue === undefined ? (valuesElsewhere[0] ?? pickOtherValue(type, currentValue)) : pickOtherValue(type, currentValue);
   const plausible = [undefined, ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue])];
   // An absent field gets odd values only if no other sample has that field.
-  const odd =
+  const oddValues =
     currentValue !== undefined || (isFirstOccurrence && valuesElsewhere.length === 0)
       ? edgeCaseValues(type, currentValue)
       : [];
   const allChanges = [
     ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),
-    ...odd.map((value): Change => ({ path, value, sort: 'odd' })),
+    ...oddValues.map((value): Change => ({ path, value, sort: 'odd' })),
     ...(isFirstOccurrence ? undecodableValues(type) : []).map(
       (value): Change => ({ path, value, sort: 'undecodable' }),
     ),

@@ -5,7 +5,7 @@ import { deepEqual, isObject } from '@kubelab/api';
 import type { ApiResult } from '../../contract.js';
 
 /** Fields that the server chooses or other scenarios compare, and the hash of the client's certificate. */
-const ignored = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.extra$/;
+const ignoredPaths = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.extra$/;
 const allocatedPaths = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 
 export interface OutcomeContext {
@@ -20,7 +20,7 @@ export interface OutcomeContext {
 }
 
 /** Reduces a response to its error, or to the fields that differ from the baseline. */
-export function outcomeOf({ code, warnings, body }: ApiResult, context: OutcomeContext): unknown {
+export function summarizeResponse({ code, warnings, body }: ApiResult, context: OutcomeContext): unknown {
   const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
   const fields = flattenFields(body, context.sent);
@@ -35,7 +35,7 @@ export function outcomeOf({ code, warnings, body }: ApiResult, context: OutcomeC
 export function flattenFields(object: unknown, sent: string): Map<string, unknown> {
   const fields = new Map<string, unknown>();
   const visit = (value: unknown, path: string) => {
-    if (ignored.test(path)) return;
+    if (ignoredPaths.test(path)) return;
     const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
     for (const [name, item] of entries) visit(item, `${path}.${name}`);
     if (entries.length > 0) return;

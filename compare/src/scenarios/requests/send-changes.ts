@@ -3,7 +3,7 @@ import { type Sample, type Subject, subjectOf } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Request, Session } from '../../contract.js';
 import { type Change, generateChanges } from './changes.js';
-import { flattenFields, outcomeOf } from './outcome.js';
+import { flattenFields, summarizeResponse } from './outcome.js';
 
 /** A way to send a change as a dry run. */
 interface Verb {
@@ -90,20 +90,20 @@ async function send(session: Session, subject: Subject, changes: readonly Change
   const baselineResponse = await session.request({
     ...verb.buildRequest([]),
     label: title,
-    select: (response) => outcomeOf(response, context),
+    select: (response) => summarizeResponse(response, context),
   });
   const usual = flattenFields(baselineResponse.body, objectJson);
   for (const change of changes.filter(verb.takes)) {
     const value = JSON.stringify(change.value) ?? 'missing';
     await session.request({
-      ...verb.buildRequest([operationOf(change, object)]),
+      ...verb.buildRequest([toPatchOperation(change, object)]),
       label: `${title} ${change.path.join('.')} = ${value.replace(/a{300}/g, 'LONG').slice(0, 200)}`,
-      select: (response) => outcomeOf(response, { ...context, usual, sent: objectJson + value }),
+      select: (response) => summarizeResponse(response, { ...context, usual, sent: objectJson + value }),
     });
   }
 }
 
-function operationOf({ path, value }: Change, object: unknown): object {
+function toPatchOperation({ path, value }: Change, object: unknown): object {
   const pointer = path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
   const parent = path.slice(0, -1).reduce((outer, name) => propertiesOf(outer)[name], object);
   return value === undefined

@@ -1,6 +1,6 @@
-import { inertPod } from '@kubelab/e2e/samples';
+import { inertPodFields } from '@kubelab/e2e/samples';
 import type { Scenario, Session } from '../../contract.js';
-import { outcomeOf } from './outcome.js';
+import { summarizeResponse } from './outcome.js';
 
 /** Sends strategic merge patches as dry runs, and records the part of each result that `recorded` matches. */
 async function tryPatches(session: Session, target: string, recorded: RegExp, patches: readonly object[]) {
@@ -12,7 +12,7 @@ async function tryPatches(session: Session, target: string, recorded: RegExp, pa
       path: `/api/v1/namespaces/${session.namespace}/${target}?dryRun=All`,
       headers: { 'content-type': 'application/strategic-merge-patch+json' },
       body,
-      select: (response) => outcomeOf(response, { sent, usual: new Map(), recorded, unordered: false }),
+      select: (response) => summarizeResponse(response, { sent, usual: new Map(), recorded, unordered: false }),
     });
   }
 }
@@ -44,7 +44,7 @@ export const podChanges: Scenario = {
   name: 'fields-pod-changes',
   async run(session) {
     const podYaml = (name: string, spec: string) =>
-      `{apiVersion: v1, kind: Pod, metadata: {name: ${name}}, spec: {${inertPod}, ${spec}}}`;
+      `{apiVersion: v1, kind: Pod, metadata: {name: ${name}}, spec: {${inertPodFields}, ${spec}}}`;
     const containerFields = `image: i, resources: ${resources}`;
     await session.create(
       podYaml(

@@ -2,8 +2,8 @@
 
 import { type FieldType, isIP, isObject, parseCidr } from '@kubelab/api';
 
-const long = 'a'.repeat(300);
-const illFormed = 'Not valid!';
+const longString = 'a'.repeat(300);
+const malformedString = 'Not valid!';
 const edgeCaseIps = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.0.0.1', 'fe80::1'];
 const ranges = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
 
@@ -19,8 +19,8 @@ export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[
         .map((item) => [item]);
     case 'map': {
       const entries = isObject(currentValue) ? currentValue : {};
-      const value = Object.values(entries)[0] ?? otherValue(type.of, undefined);
-      return [{}, ...[illFormed, '', 'other', 'a.io/b', long].map((key) => ({ ...entries, [key]: value }))];
+      const value = Object.values(entries)[0] ?? pickOtherValue(type.of, undefined);
+      return [{}, ...[malformedString, '', 'other', 'a.io/b', longString].map((key) => ({ ...entries, [key]: value }))];
     }
     default:
       return type.scalar === 'string' ? edgeCaseStrings(currentValue) : edgeCaseScalars[type.scalar];
@@ -28,10 +28,10 @@ export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[
 }
 
 function edgeCaseStrings(currentValue: unknown): string[] {
-  if (typeof currentValue !== 'string' || /^[A-Z]/.test(currentValue)) return ['', illFormed, '/../%'];
-  if (isIP(currentValue) !== 0) return ['', illFormed, ...edgeCaseIps];
-  if (parseCidr(currentValue) !== undefined) return ['', illFormed, ...ranges];
-  return ['', illFormed, '/../%', long];
+  if (typeof currentValue !== 'string' || /^[A-Z]/.test(currentValue)) return ['', malformedString, '/../%'];
+  if (isIP(currentValue) !== 0) return ['', malformedString, ...edgeCaseIps];
+  if (parseCidr(currentValue) !== undefined) return ['', malformedString, ...ranges];
+  return ['', malformedString, '/../%', longString];
 }
 
 const edgeCaseScalars = {
@@ -43,7 +43,7 @@ const edgeCaseScalars = {
   microTime: ['2001-01-01T00:00:00.000001Z'],
   bytes: ['', 'eA=='],
   quantity: ['0', '-1', '0.0005', '1500m', '9Ei'],
-  intOrString: [0, -1, 70_000, '', '0%', '150%', '80', illFormed],
+  intOrString: [0, -1, 70_000, '', '0%', '150%', '80', malformedString],
   any: [{}, 'text'],
 };
 
@@ -51,9 +51,9 @@ const edgeCaseScalars = {
  * Returns a value that is probably valid, and differs from `currentValue`. Updating a field to this value shows
  * whether the field is immutable.
  */
-export function otherValue(type: FieldType, currentValue: unknown): unknown {
-  if (type.is === 'list') return [otherValue(type.of, undefined)];
-  if (type.is === 'map') return { other: otherValue(type.of, undefined) };
+export function pickOtherValue(type: FieldType, currentValue: unknown): unknown {
+  if (type.is === 'list') return [pickOtherValue(type.of, undefined)];
+  if (type.is === 'map') return { other: pickOtherValue(type.of, undefined) };
   if (type.is === 'object') return {};
   if (typeof currentValue === 'number') return currentValue + 1;
   switch (type.scalar) {

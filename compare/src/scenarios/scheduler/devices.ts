@@ -2,7 +2,7 @@
 // results are compared.
 
 import type { Scenario } from '../../contract.js';
-import { hostLabel, inZone, manifest, makePod, withLabel, zoneLabel } from '../cluster/objects.js';
+import { hostLabel, inZone, makeManifest, makePod, withLabel, zoneLabel } from '../cluster/objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
 
 const version = 'resource.k8s.io/v1';
@@ -14,11 +14,11 @@ const deviceRequest = (name: string, fields: object = {}) => ({
 });
 const oneDevice = { requests: [deviceRequest('gpu')] };
 const makeClaim = (name: string, devices: object = oneDevice) =>
-  manifest(version, 'ResourceClaim', name, { spec: { devices } });
+  makeManifest(version, 'ResourceClaim', name, { spec: { devices } });
 const podWithClaim = (name: string, resourceClaimName = name, spec: object = {}) =>
   makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
 const opaque = { driver, parameters: { sharing: 'none' } };
-const deviceClass = manifest(version, 'DeviceClass', 'gpu', {
+const deviceClass = makeManifest(version, 'DeviceClass', 'gpu', {
   spec: { ...celSelector(`device.driver == "${driver}"`), config: [{ opaque }] },
 });
 const ignoreFailedScheduling = { random: ['Event:FailedScheduling'] };
@@ -31,7 +31,7 @@ function slice(name: string, count: number, nodeSelection: object = { nodeName: 
     capacity: { memory: { value: `${index + 1}Gi` } },
   }));
   const pool = { name, generation: 1, resourceSliceCount: 1 };
-  return manifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });
+  return makeManifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });
 }
 
 export const deviceScenarios: readonly Scenario[] = [
@@ -93,7 +93,7 @@ export const deviceScenarios: readonly Scenario[] = [
       );
       await untilEvent(session, 'FailedResourceClaimCreation');
       await session.create(
-        manifest(version, 'ResourceClaimTemplate', 'gpu', {
+        makeManifest(version, 'ResourceClaimTemplate', 'gpu', {
           spec: { metadata: { labels: { app: 'web' } }, spec: { devices: oneDevice } },
         }),
       );

@@ -6,7 +6,7 @@ import {
   appMetadata,
   withContainer,
   inZone,
-  manifest,
+  makeManifest,
   makePod,
   requesting,
   withCapacity,
@@ -174,16 +174,16 @@ export const filterScenarios: readonly Scenario[] = [
         withCapacity({ cpu: '2', memory: '2Gi', pods: '2', 'example.com/gpu': '1' }),
       );
       const gpuSpec = withContainer({ resources: { limits: { 'example.com/gpu': '1' } } });
-      const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
+      const initContainer = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
       await schedule(
         session,
         makePod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
         makePod('whole', { resources: { requests: { memory: '3Gi' } } }),
         makePod('sidecar', {
           ...requesting({ cpu: '1' }),
-          initContainers: [{ ...init, restartPolicy: 'Always' }],
+          initContainers: [{ ...initContainer, restartPolicy: 'Always' }],
         }),
-        makePod('init', { ...requesting({ cpu: '1' }), initContainers: [init] }),
+        makePod('init', { ...requesting({ cpu: '1' }), initContainers: [initContainer] }),
         makePod('gpu-1', gpuSpec),
         makePod('gpu-2', gpuSpec),
         makePod('small'),
@@ -277,12 +277,12 @@ export const filterScenarios: readonly Scenario[] = [
       await session.snapshot('too few zones');
       await session.patch('nodes/c', inZone('c'));
       await untilRunning(session, 'third');
-      const onA = { nodeSelector: { [zoneLabel]: 'a' } };
+      const zoneASelector = { nodeSelector: { [zoneLabel]: 'a' } };
       await schedule(
         session,
-        makePod(appMetadata('fourth'), { ...onA, ...topologySpread() }),
-        makePod(appMetadata('fifth'), { ...onA, ...topologySpread() }),
-        makePod(appMetadata('sixth'), { ...onA, ...topologySpread({ nodeAffinityPolicy: 'Ignore' }) }),
+        makePod(appMetadata('fourth'), { ...zoneASelector, ...topologySpread() }),
+        makePod(appMetadata('fifth'), { ...zoneASelector, ...topologySpread() }),
+        makePod(appMetadata('sixth'), { ...zoneASelector, ...topologySpread({ nodeAffinityPolicy: 'Ignore' }) }),
       );
       await session.snapshot('three zones');
     },
@@ -295,7 +295,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a', withCapacity({ pods: '1' }));
       await prepare(
         session,
-        manifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
+        makeManifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
       );
       await schedule(session, makePod('holder'), makePod('low'), makePod('high', { priorityClassName: 'polite' }));
       await session.snapshot('both wait');

@@ -1,7 +1,7 @@
 // Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, manifest, makePod, requesting, withCapacity } from '../cluster/objects.js';
+import { appMetadata, makeManifest, makePod, requesting, withCapacity } from '../cluster/objects.js';
 import { prepare, schedule, untilRunning } from '../cluster/steps.js';
 
 const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
@@ -10,7 +10,7 @@ const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeN
 /** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `completePreemption` is called. */
 async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
   for (const [name, value] of Object.entries({ low: 1, middle: 10, high: 100 }))
-    await session.create(manifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));
+    await session.create(makeManifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));
   for (const name of nodeNames) await session.kubelet.addNode(name, withCapacity({ cpu: '4' }));
   await session.kubelet.holdTermination(true);
 }
@@ -58,7 +58,7 @@ export const preemptionScenarios: readonly Scenario[] = [
       );
       await prepare(
         session,
-        manifest('policy/v1', 'PodDisruptionBudget', 'guarded', {
+        makeManifest('policy/v1', 'PodDisruptionBudget', 'guarded', {
           spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } },
         }),
       );

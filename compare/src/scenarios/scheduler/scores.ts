@@ -65,13 +65,13 @@ export const scoreScenarios: readonly Scenario[] = [
         { weight: 80, preference: withLabel(zoneLabel, 'a') },
         { weight: 20, preference: withLabel(zoneLabel, 'b') },
       );
-      const large = withContainer({ image: 'large' });
+      const largeImage = withContainer({ image: 'large' });
       await schedule(
         session,
         makePod('avoids', zones),
         makePod('tolerates', { ...zones, tolerations: [{ key: 'busy', operator: 'Exists' }] }),
-        makePod('image', large),
-        makePod('image-and-zones', { ...large, ...zones }),
+        makePod('image', largeImage),
+        makePod('image-and-zones', { ...largeImage, ...zones }),
       );
       await session.snapshot('placed');
     },

@@ -5,8 +5,8 @@ import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import {
   inZone,
-  manifest,
-  mounting,
+  makeManifest,
+  withPvcVolumes,
   makePod,
   storageFactories,
   storageRequest,
@@ -31,7 +31,7 @@ const ignoreRepeatedEvents = {
 
 async function setUp(session: Session, driverSpec: object = {}): Promise<void> {
   await session.create(
-    manifest('storage.k8s.io/v1', 'CSIDriver', driver, { spec: { attachRequired: false, ...driverSpec } }),
+    makeManifest('storage.k8s.io/v1', 'CSIDriver', driver, { spec: { attachRequired: false, ...driverSpec } }),
   );
   for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
 }
@@ -53,7 +53,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await session.create(makePvc('unbound'), makePvc({ name: 'leaving', finalizers: ['example.com/hold'] }));
       await session.delete('persistentvolumeclaims/leaving');
       await session.settle();
-      await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, mounting(name))));
+      await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, withPvcVolumes(name))));
       await session.snapshot('all wait', { random: ['Event.count'] });
       await session.patch('persistentvolumeclaims/leaving', { metadata: { finalizers: null } });
     },
@@ -73,9 +73,9 @@ export const volumeScenarios: readonly Scenario[] = [
       await prepare(session, makePvc('data', storageRequest('2Gi')), makePvc('huge', storageRequest('1Ti')));
       await schedule(
         session,
-        makePod('web', mounting('data')),
-        makePod('elsewhere', { ...mounting('data'), nodeSelector: { [zoneLabel]: 'a' } }),
-        makePod('both', mounting('data', 'huge')),
+        makePod('web', withPvcVolumes('data')),
+        makePod('elsewhere', { ...withPvcVolumes('data'), nodeSelector: { [zoneLabel]: 'a' } }),
+        makePod('both', withPvcVolumes('data', 'huge')),
       );
       await session.snapshot('decided', ignoreRepeatedEvents);
     },
@@ -94,7 +94,7 @@ export const volumeScenarios: readonly Scenario[] = [
         }),
       );
       await prepare(session, makePvc('data'));
-      await session.create(makePod('web', mounting('data')));
+      await session.create(makePod('web', withPvcVolumes('data')));
       await untilSelected(session);
       await session.snapshot('selected', ignoreRepeatedEvents);
       await session.patch('persistentvolumeclaims/data', {
@@ -116,7 +116,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       await setUp(session, { storageCapacity: true });
       const makeZoneCapacity = (zone: string, sizes: object) =>
-        manifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
+        makeManifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
           storageClassName: 'fast',
           nodeTopology: withLabel(zoneLabel, zone),
           ...sizes,
@@ -127,7 +127,7 @@ export const volumeScenarios: readonly Scenario[] = [
         makeZoneCapacity('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
       await prepare(session, makePvc('data', storageRequest('2Gi')));
-      await schedule(session, makePod('web', mounting('data')));
+      await schedule(session, makePod('web', withPvcVolumes('data')));
       await session.snapshot('no room', ignoreRepeatedEvents);
       await session.create(makeZoneCapacity('b', { capacity: '2Gi' }));
       await untilSelected(session);
@@ -150,7 +150,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await session.settle();
       const volumeNames = Object.keys(labelsByName);
       await createBoundPvcs(session, ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })));
-      await schedule(session, ...volumeNames.map((name) => makePod(name, mounting(name))));
+      await schedule(session, ...volumeNames.map((name) => makePod(name, withPvcVolumes(name))));
       await session.snapshot('decided');
     },
   },
@@ -169,8 +169,8 @@ export const volumeScenarios: readonly Scenario[] = [
       };
       await schedule(
         session,
-        makePod('first', mounting('data')),
-        makePod('second', mounting('data')),
+        makePod('first', withPvcVolumes('data')),
+        makePod('second', withPvcVolumes('data')),
         makePod('disk-1', rbdDiskSpec),
         makePod('disk-2', rbdDiskSpec),
       );
@@ -190,16 +190,16 @@ export const volumeScenarios: readonly Scenario[] = [
       const attachment = { attacher: driver, nodeName: 'a', source: { persistentVolumeName: 'fast-left' } };
       await prepare(
         session,
-        manifest('storage.k8s.io/v1', 'CSINode', 'a', { spec: { drivers } }),
-        manifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
+        makeManifest('storage.k8s.io/v1', 'CSINode', 'a', { spec: { drivers } }),
+        makeManifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
         ...['x', 'y', 'left'].map((name) => volume(name, zoneAffinity('a'))),
       );
       await createBoundPvcs(session, ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })));
       await schedule(
         session,
-        makePod('first', mounting('x')),
-        makePod('shares', mounting('x')),
-        makePod('second', mounting('y')),
+        makePod('first', withPvcVolumes('x')),
+        makePod('shares', withPvcVolumes('x')),
+        makePod('second', withPvcVolumes('y')),
       );
       await session.snapshot('at the limit');
       await session.delete('volumeattachments/left');
@@ -216,7 +216,7 @@ export const storageScoreScenario: Scenario = {
   async run(session) {
     await setUp(session, { storageCapacity: true });
     const storageCapacity = (zone: string, capacity: string) =>
-      manifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
+      makeManifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
         storageClassName: 'fast',
         nodeTopology: { matchLabels: { [zoneLabel]: zone } },
         capacity,
@@ -228,7 +228,7 @@ export const storageScoreScenario: Scenario = {
       storageCapacity('b', '50Gi'),
       makePvc('data'),
     );
-    await session.create(makePod('db', mounting('data')));
+    await session.create(makePod('db', withPvcVolumes('data')));
     await untilSelected(session);
     await session.settle();
     session.record('nominated', (await session.get<Pod>('pods/db'))?.status?.nominatedNodeName);

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { chartScenarios } from './charts.js';
-import { monitoring } from './monitoring.js';
+import { monitoringScenario } from './monitoring.js';
 import { operatorScenarios } from './operators.js';
 import { platformScenarios } from './platform.js';
 import { rareScenarios } from './rare.js';
@@ -18,5 +18,5 @@ export const usageScenarios: readonly Scenario[] = [
   ...userScenarios,
   ...platformScenarios,
   ...rareScenarios,
-  monitoring,
+  monitoringScenario,
 ];

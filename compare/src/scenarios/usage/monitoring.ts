@@ -57,7 +57,7 @@ function shapeOf(metricsText: string, name: string): object {
   };
 }
 
-export const monitoring: Scenario = {
+export const monitoringScenario: Scenario = {
   ...warmUpScenario,
   async run(session) {
     await warmUpScenario.run(session);

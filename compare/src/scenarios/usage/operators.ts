@@ -19,7 +19,7 @@ const generatedSchema = (properties: string) => `additionalPrinterColumns: [{nam
 const thing = (metadata = '') => header('$NS.io/v1', 'Thing', 'a', metadata);
 const ownedByThing = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
       controller: true, blockOwnerDeletion: true}]`;
-const leases = 'coordination.k8s.io/v1/leases';
+const leasesPath = 'coordination.k8s.io/v1/leases';
 const microTime = "'2040-01-01T00:00:00.000000Z'";
 const configMapRef = '{apiVersion: v1, kind: ConfigMap, namespace: $NS, name: a, uid: $UID(configmaps/a)}';
 const acceptMetadata = 'accept:application/json;as=PartialObjectMetadata';
@@ -103,10 +103,10 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-lease-and-events',
     `
-    POST ${leases} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${microTime}, leaseTransitions: 0}}
-    PUT ${leases}/a {metadata: {name: a}, spec: {holderIdentity: b}}
-    PUT ${leases}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
-    POST ${leases} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
+    POST ${leasesPath} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${microTime}, leaseTransitions: 0}}
+    PUT ${leasesPath}/a {metadata: {name: a}, spec: {holderIdentity: b}}
+    PUT ${leasesPath}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
+    POST ${leasesPath} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
     create {${header('v1', 'ConfigMap', 'a')}}
     POST v1/events {metadata: {name: a}, involvedObject: ${configMapRef}, reason: Synced, message: a, type: Normal,
       count: 1, source: {component: operator}, eventTime: null, reportingComponent: operator}

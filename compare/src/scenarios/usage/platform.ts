@@ -3,7 +3,7 @@ import { scripted } from '../api/script.js';
 import { header, podTemplate, selector, webHeader } from './parts.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
-const network = 'networking.k8s.io/v1';
+const networkingApi = 'networking.k8s.io/v1';
 const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=helm ${body}
     settle
     APPLY ${path}?fieldManager=helm ${body}`;
@@ -50,19 +50,19 @@ export const platformScenarios: readonly Scenario[] = [
     'platform-routes',
     `
     ${applyTwice(
-      `${network}/networkpolicies/a`,
-      `{${header(network, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
+      `${networkingApi}/networkpolicies/a`,
+      `{${header(networkingApi, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
       ingress: [{}], egress: [{to: [{namespaceSelector: {}}], ports: [{port: 53}]}]}}`,
     )}
-    APPLY ${network}/networkpolicies/a?fieldManager=helm {${header(network, 'NetworkPolicy', 'a')}, spec: {podSelector:
+    APPLY ${networkingApi}/networkpolicies/a?fieldManager=helm {${header(networkingApi, 'NetworkPolicy', 'a')}, spec: {podSelector:
       {matchLabels: null}, ingress: []}}
     ${applyTwice(
-      `${network}/ingresses/a`,
-      `{${header(network, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
+      `${networkingApi}/ingresses/a`,
+      `{${header(networkingApi, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
       spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific,
       backend: {service: {name: a, port: {name: http}}}}]}}]}}`,
     )}
-    PUT ${network}/ingresses/a/status {metadata: {name: a}, status: {loadBalancer: {ingress: [{hostname: example.com}]}}}
+    PUT ${networkingApi}/ingresses/a/status {metadata: {name: a}, status: {loadBalancer: {ingress: [{hostname: example.com}]}}}
     kubectl describe ingress,networkpolicy`,
   ),
   scripted(

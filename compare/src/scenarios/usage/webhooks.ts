@@ -25,9 +25,9 @@ type Respond = (review: Review, session: Session) => object;
 export function withWebhook(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
     const authority = await createCa('webhooks');
-    const server = await serve(await issueServingCert(authority, ['127.0.0.1']), (body, outgoing) => {
+    const server = await serve(await issueServingCert(authority, ['127.0.0.1']), (body, httpResponse) => {
       const { apiVersion, kind, request } = JSON.parse(body);
-      send(outgoing, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
+      send(httpResponse, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
     });
     const clientConfig = `{url: 'https://127.0.0.1:${server.port}', caBundle: ${btoa(authority.certPem)}}`;
     try {

@@ -2,7 +2,7 @@
 // compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeBudget, makeDeployment, job, makePod, statefulSet, template } from './manifests.js';
+import { makeBudget, makeDeployment, makeJob, makePod, statefulSet, template } from './manifests.js';
 import { untilCondition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
 const webBudget = 'poddisruptionbudgets/web';
@@ -90,7 +90,7 @@ export const budgetScenarios: readonly Scenario[] = [
     name: 'budget-no-scale',
     covers: ['disruption'],
     run: async (session) => {
-      await session.create(job());
+      await session.create(makeJob());
       await reach(session, 'jobs/web', { ready: 1 });
       await session.create(makeBudget({ maxUnavailable: 1 }));
       await untilCondition(session, webBudget, 'SyncFailed');

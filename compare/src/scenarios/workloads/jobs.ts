@@ -1,18 +1,18 @@
 // The Job controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { job, jobTemplate, labels, makePod } from './manifests.js';
+import { makeJob, makeJobTemplate, labels, makePod } from './manifests.js';
 import { untilCondition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const webJob = 'jobs/web';
-const indexed = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
-const onExit = (code: number, action: string) => ({
+const indexedSpec = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
+const exitCodeRule = (code: number, action: string) => ({
   action,
   onExitCodes: { operator: 'In', values: [code] },
 });
 
 async function startJob(session: Session, readyCount: number, spec: object = {}): Promise<void> {
-  await session.create(job(spec));
+  await session.create(makeJob(spec));
   await reach(session, webJob, { ready: readyCount });
 }
 
@@ -66,7 +66,7 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, {
         backoffLimit: 2,
-        template: jobTemplate('web:1', { restartPolicy: 'OnFailure' }),
+        template: makeJobTemplate('web:1', { restartPolicy: 'OnFailure' }),
       });
       await session.kubelet.holdTermination(true);
       await session.kubelet.setPod(await runningPod(session), 'unready', { restarts: 2 });
@@ -95,12 +95,12 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-indexed',
     covers: ['job'],
     run: async (session) => {
-      await startJob(session, 4, indexed(4));
+      await startJob(session, 4, indexedSpec(4));
       await exitPod(session, 0, 0);
       await exitPod(session, 0, 3);
       await reach(session, webJob, { succeeded: 2 });
       await session.snapshot('two done');
-      await setSpec(session, webJob, indexed(2));
+      await setSpec(session, webJob, indexedSpec(2));
       await reach(session, webJob, { active: 1, terminating: 0 });
       await session.snapshot('shrunk');
       await exitPod(session, 0, 1);
@@ -113,9 +113,9 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 2, {
-        ...indexed(2),
+        ...indexedSpec(2),
         backoffLimitPerIndex: 1,
-        podFailurePolicy: { rules: [onExit(7, 'Ignore')] },
+        podFailurePolicy: { rules: [exitCodeRule(7, 'Ignore')] },
       });
       await exitPod(session, 1, 0);
       await exitPod(session, 7, 1);
@@ -134,10 +134,10 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 3, {
-        ...indexed(3),
+        ...indexedSpec(3),
         backoffLimitPerIndex: 5,
         maxFailedIndexes: 1,
-        podFailurePolicy: { rules: [onExit(3, 'FailIndex')] },
+        podFailurePolicy: { rules: [exitCodeRule(3, 'FailIndex')] },
       });
       await exitPod(session, 3, 1);
       await reach(session, webJob, { failed: 1 });
@@ -153,7 +153,7 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, {
         backoffLimit: 0,
-        podFailurePolicy: { rules: [onExit(7, 'Ignore'), onExit(42, 'FailJob')] },
+        podFailurePolicy: { rules: [exitCodeRule(7, 'Ignore'), exitCodeRule(42, 'FailJob')] },
       });
       await exitPod(session, 7);
       await reach(session, webJob, { ready: 0 });
@@ -168,7 +168,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 3, {
-        ...indexed(3),
+        ...indexedSpec(3),
         successPolicy: { rules: [{ succeededCount: 2 }, { succeededIndexes: '1' }] },
       });
       await session.kubelet.holdTermination(true);
@@ -184,7 +184,7 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-suspend',
     covers: ['job'],
     run: async (session) => {
-      await session.create(job({ suspend: true, parallelism: 2 }));
+      await session.create(makeJob({ suspend: true, parallelism: 2 }));
       await untilCondition(session, webJob, 'Suspended');
       await session.snapshot('born suspended');
       await session.kubectl('describe job web');
@@ -243,10 +243,10 @@ export const jobScenarios: readonly Scenario[] = [
     name: 'job-without-pods',
     covers: ['job'],
     run: async (session) => {
-      await session.create(job({ completions: 0 }), job({ parallelism: 0 }, { name: 'idle' }));
-      await session.create(job({ managedBy: 'example.com/other' }, { name: 'foreign' }));
+      await session.create(makeJob({ completions: 0 }), makeJob({ parallelism: 0 }, { name: 'idle' }));
+      await session.create(makeJob({ managedBy: 'example.com/other' }, { name: 'foreign' }));
       await session.create(
-        job({ template: jobTemplate('web:1', { serviceAccountName: 'none' }) }, { name: 'refused' }),
+        makeJob({ template: makeJobTemplate('web:1', { serviceAccountName: 'none' }) }, { name: 'refused' }),
       );
       await untilCondition(session, webJob, 'Complete');
       await session.snapshot('no pods');

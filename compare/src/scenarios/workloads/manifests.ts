@@ -7,11 +7,11 @@ export function template(image = 'web:1', spec: object = {}) {
   return { metadata: { labels }, spec: { containers: [{ name: 'main', image }], ...spec } };
 }
 
-export function jobTemplate(image = 'web:1', spec: object = {}) {
+export function makeJobTemplate(image = 'web:1', spec: object = {}) {
   return template(image, { restartPolicy: 'Never', ...spec });
 }
 
-function manifest(apiVersion: string, kind: string, defaults: object) {
+function manifestBuilder(apiVersion: string, kind: string, defaults: object) {
   return (spec: object = {}, metadata: object = {}) => ({
     apiVersion,
     kind,
@@ -21,19 +21,19 @@ function manifest(apiVersion: string, kind: string, defaults: object) {
 }
 
 const replicated = { selector, template: template() };
-export const makeDeployment = manifest('apps/v1', 'Deployment', replicated);
-export const replicaSet = manifest('apps/v1', 'ReplicaSet', replicated);
-export const replicationController = manifest('v1', 'ReplicationController', { template: template() });
-export const statefulSet = manifest('apps/v1', 'StatefulSet', { ...replicated, serviceName: 'web' });
-export const makeDaemonSet = manifest('apps/v1', 'DaemonSet', replicated);
-export const job = manifest('batch/v1', 'Job', { template: jobTemplate() });
-export const makeBudget = manifest('policy/v1', 'PodDisruptionBudget', { selector });
+export const makeDeployment = manifestBuilder('apps/v1', 'Deployment', replicated);
+export const replicaSet = manifestBuilder('apps/v1', 'ReplicaSet', replicated);
+export const replicationController = manifestBuilder('v1', 'ReplicationController', { template: template() });
+export const statefulSet = manifestBuilder('apps/v1', 'StatefulSet', { ...replicated, serviceName: 'web' });
+export const makeDaemonSet = manifestBuilder('apps/v1', 'DaemonSet', replicated);
+export const makeJob = manifestBuilder('batch/v1', 'Job', { template: makeJobTemplate() });
+export const makeBudget = manifestBuilder('policy/v1', 'PodDisruptionBudget', { selector });
 /** The schedule is yearly, so the CronJob creates a Job only when a scenario backdates its last run. */
-export const makeCronJob = manifest('batch/v1', 'CronJob', {
+export const makeCronJob = manifestBuilder('batch/v1', 'CronJob', {
   schedule: '0 0 1 1 *',
-  jobTemplate: { spec: { backoffLimit: 0, template: jobTemplate() } },
+  jobTemplate: { spec: { backoffLimit: 0, template: makeJobTemplate() } },
 });
-export const makeAutoscaler = manifest('autoscaling/v2', 'HorizontalPodAutoscaler', {
+export const makeAutoscaler = manifestBuilder('autoscaling/v2', 'HorizontalPodAutoscaler', {
   scaleTargetRef: { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web' },
   maxReplicas: 3,
 });

@@ -7,7 +7,7 @@ import type {
   PodCertificateRequest,
   ServiceAccount,
 } from '../generated/types.js';
-import { ageColumn, column, nameColumn, none, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, wide } from '../printing/column.js';
 import { certificateValidator } from '../validate/cluster/certificates.js';
 import { podCertificateValidator, trustBundleValidator } from '../validate/cluster/pod-certificates.js';
 import { roleBindingValidator, roleValidator } from '../validate/cluster/rbac.js';
@@ -47,8 +47,8 @@ export const clusterRole: BuiltInKind = {
 
 function subjectNames(kind: string) {
   return ({ subjects }: ClusterRoleBinding) => {
-    const matching = (subjects ?? []).filter((subject) => subject.kind === kind);
-    return matching
+    const subjectsOfKind = (subjects ?? []).filter((subject) => subject.kind === kind);
+    return subjectsOfKind
       .map((subject) =>
         kind === 'ServiceAccount' ? `${subject.namespace ?? ''}/${subject.name}` : subject.name,
       )
@@ -97,10 +97,10 @@ export const certificateSigningRequest: BuiltInKind = {
   columns: [
     nameColumn,
     ageColumn,
-    column<CertificateSigningRequest>('SignerName', ({ spec }) => spec?.signerName ?? none),
+    column<CertificateSigningRequest>('SignerName', ({ spec }) => spec?.signerName ?? noneText),
     column<CertificateSigningRequest>('Requestor', ({ spec }) => spec?.username ?? ''),
     column<CertificateSigningRequest>('RequestedDuration', ({ spec }) =>
-      spec?.expirationSeconds === undefined ? none : formatAge(spec.expirationSeconds * 1000),
+      spec?.expirationSeconds === undefined ? noneText : formatAge(spec.expirationSeconds * 1000),
     ),
     column<CertificateSigningRequest>('Condition', certificateCondition),
   ],
@@ -111,7 +111,7 @@ export const clusterTrustBundle: BuiltInKind = {
   kind: 'ClusterTrustBundle',
   requiresResourceVersion: true,
   validator: trustBundleValidator,
-  columns: [nameColumn, column<ClusterTrustBundle>('SignerName', ({ spec }) => spec.signerName ?? none)],
+  columns: [nameColumn, column<ClusterTrustBundle>('SignerName', ({ spec }) => spec.signerName ?? noneText)],
 };
 
 export const podCertificateRequest: BuiltInKind = {

@@ -7,7 +7,7 @@ import type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
 } from '../generated/types.js';
-import { ageColumn, column, integer, nameColumn, unset } from '../printing/column.js';
+import { ageColumn, column, integerType, nameColumn, unset } from '../printing/column.js';
 import {
   mutatingBindingValidator,
   mutatingPolicyValidator,
@@ -22,7 +22,7 @@ function paramKind({ spec }: ValidatingAdmissionPolicy | MutatingAdmissionPolicy
   return kind === undefined ? unset : `${apiVersion ?? ''}/${kind}`;
 }
 
-function mutations({ spec }: MutatingAdmissionPolicy): number {
+function countMutations({ spec }: MutatingAdmissionPolicy): number {
   return (spec?.mutations ?? []).length;
 }
 
@@ -35,7 +35,7 @@ export const mutatingAdmissionPolicy: BuiltInKind = {
   validator: mutatingPolicyValidator,
   columns: [
     nameColumn,
-    column<MutatingAdmissionPolicy>('Mutations', mutations, integer),
+    column<MutatingAdmissionPolicy>('Mutations', countMutations, integerType),
     column<MutatingAdmissionPolicy>('ParamKind', paramKind),
     ageColumn,
   ],
@@ -67,7 +67,7 @@ const webhooksColumns = [
   column(
     'Webhooks',
     (object: KubeObject) => (Array.isArray(object.webhooks) ? object.webhooks.length : 0),
-    integer,
+    integerType,
   ),
   ageColumn,
 ];
@@ -91,7 +91,7 @@ export const validatingAdmissionPolicy: BuiltInKind = {
   validator: validatingPolicyValidator,
   columns: [
     nameColumn,
-    column<ValidatingAdmissionPolicy>('Validations', ({ spec }) => (spec?.validations ?? []).length, integer),
+    column<ValidatingAdmissionPolicy>('Validations', ({ spec }) => (spec?.validations ?? []).length, integerType),
     column<ValidatingAdmissionPolicy>('ParamKind', paramKind),
     ageColumn,
   ],

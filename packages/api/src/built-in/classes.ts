@@ -1,7 +1,7 @@
 // The API behavior and `kubectl get` columns of PriorityClasses and RuntimeClasses.
 
 import type { PriorityClass, RuntimeClass } from '../generated/types.js';
-import { ageColumn, column, integer, nameColumn } from '../printing/column.js';
+import { ageColumn, column, integerType, nameColumn } from '../printing/column.js';
 import { priorityClassValidator, runtimeClassValidator } from '../validate/cluster/classes.js';
 import { runtimeClassWarner } from '../warnings/cluster.js';
 import type { BuiltInKind } from './contract.js';
@@ -14,7 +14,7 @@ export const priorityClass: BuiltInKind = {
   validator: priorityClassValidator,
   columns: [
     nameColumn,
-    column<PriorityClass>('Value', ({ value }) => value ?? 0, integer),
+    column<PriorityClass>('Value', ({ value }) => value ?? 0, integerType),
     column<PriorityClass>('Global-Default', ({ globalDefault }) => globalDefault ?? false, {
       type: 'boolean',
     }),

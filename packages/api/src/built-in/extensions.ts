@@ -12,7 +12,7 @@ import {
   nameColumn,
   wide,
 } from '../printing/column.js';
-import { migrationStates, migrationValidator } from '../validate/cluster/migration.js';
+import { trueConditionTypes, migrationValidator } from '../validate/cluster/migration.js';
 import { apiServiceValidator } from '../validate/extension/api-service.js';
 import { definitionValidator, definitionWarner } from '../validate/extension/definition-fields.js';
 import type { BuiltInKind } from './contract.js';
@@ -65,7 +65,7 @@ export const storageVersionMigration: BuiltInKind = {
   columns: [
     nameColumn,
     column<StorageVersionMigration>('Resource', ({ spec }) => (spec ? qualifiedResource(spec.resource) : '')),
-    column<StorageVersionMigration>('Status', (migration) => migrationStates(migration)[0] ?? 'Pending'),
+    column<StorageVersionMigration>('Status', (migration) => trueConditionTypes(migration)[0] ?? 'Pending'),
     ageColumn,
   ],
 };

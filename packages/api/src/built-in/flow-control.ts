@@ -1,7 +1,7 @@
 // The API behavior and `kubectl get` columns of the API Priority and Fairness kinds.
 
 import type { FlowSchema, PriorityLevelConfiguration } from '../generated/types.js';
-import { ageColumn, column, nameColumn, none } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText } from '../printing/column.js';
 import { flowSchemaValidator, priorityLevelValidator } from '../validate/extension/flow-control.js';
 import type { BuiltInKind } from './contract.js';
 
@@ -14,7 +14,7 @@ export const flowSchema: BuiltInKind = {
     nameColumn,
     column<FlowSchema>('PriorityLevel', ({ spec }) => spec?.priorityLevelConfiguration.name ?? ''),
     column<FlowSchema>('MatchingPrecedence', ({ spec }) => spec?.matchingPrecedence ?? 0),
-    column<FlowSchema>('DistinguisherMethod', ({ spec }) => spec?.distinguisherMethod?.type ?? none),
+    column<FlowSchema>('DistinguisherMethod', ({ spec }) => spec?.distinguisherMethod?.type ?? noneText),
     ageColumn,
     column<FlowSchema>(
       'MissingPL',
@@ -24,7 +24,7 @@ export const flowSchema: BuiltInKind = {
 };
 
 function queuing(field: 'queues' | 'handSize' | 'queueLengthLimit') {
-  return ({ spec }: PriorityLevelConfiguration) => spec?.limited?.limitResponse?.queuing?.[field] ?? none;
+  return ({ spec }: PriorityLevelConfiguration) => spec?.limited?.limitResponse?.queuing?.[field] ?? noneText;
 }
 
 export const priorityLevelConfiguration: BuiltInKind = {
@@ -37,7 +37,7 @@ export const priorityLevelConfiguration: BuiltInKind = {
     column<PriorityLevelConfiguration>('Type', ({ spec }) => spec?.type ?? ''),
     column<PriorityLevelConfiguration>(
       'NominalConcurrencyShares',
-      ({ spec }) => spec?.limited?.nominalConcurrencyShares ?? none,
+      ({ spec }) => spec?.limited?.nominalConcurrencyShares ?? noneText,
     ),
     column<PriorityLevelConfiguration>('Queues', queuing('queues')),
     column<PriorityLevelConfiguration>('HandSize', queuing('handSize')),

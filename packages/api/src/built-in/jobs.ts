@@ -5,9 +5,9 @@ import {
   ageText,
   ageColumn,
   column,
-  integer,
+  integerType,
   nameColumn,
-  none,
+  noneText,
   selectorText,
   templateColumns,
   wide,
@@ -71,13 +71,13 @@ export const cronJob: BuiltInKind = {
   columns: [
     nameColumn,
     column<CronJob>('Schedule', ({ spec }) => spec?.schedule ?? ''),
-    column<CronJob>('Timezone', ({ spec }) => spec?.timeZone ?? none),
+    column<CronJob>('Timezone', ({ spec }) => spec?.timeZone ?? noneText),
     column<CronJob>('Suspend', ({ spec }) => (spec?.suspend === true ? 'True' : 'False'), {
       type: 'boolean',
     }),
-    column<CronJob>('Active', ({ status }) => (status?.active ?? []).length, integer),
+    column<CronJob>('Active', ({ status }) => (status?.active ?? []).length, integerType),
     column<CronJob>('Last Schedule', ({ status }, nowMs) =>
-      status?.lastScheduleTime === undefined ? none : ageText(status.lastScheduleTime, nowMs),
+      status?.lastScheduleTime === undefined ? noneText : ageText(status.lastScheduleTime, nowMs),
     ),
     ageColumn,
     ...templateColumns<CronJob>(({ spec }) => spec?.jobTemplate.spec?.template.spec),

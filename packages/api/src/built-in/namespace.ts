@@ -17,10 +17,10 @@ export const namespace: BuiltInKind = {
 };
 
 /** Formats the usage of the `limits.*` resources, or of all others: `cpu: 1/2, pods: 3/10`. */
-function quotaUsageCell(limits: boolean) {
+function quotaUsageCell(showsLimits: boolean) {
   return ({ status }: ResourceQuota) =>
     Object.entries(status?.hard ?? {})
-      .filter(([name]) => name.startsWith('limits.') === limits)
+      .filter(([name]) => name.startsWith('limits.') === showsLimits)
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([name, hard]) => `${name}: ${status?.used?.[name] ?? '0'}/${hard}`)
       .join(', ');

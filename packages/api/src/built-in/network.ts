@@ -1,7 +1,7 @@
 // Defines the kinds of networking.k8s.io: their names, validation and `kubectl get` columns.
 
 import type { Ingress, IngressClass, IPAddress, NetworkPolicy, ServiceCIDR } from '../generated/types.js';
-import { ageColumn, column, nameColumn, none, selectorText } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, selectorText } from '../printing/column.js';
 import { ingressClassValidator, ingressValidator } from '../validate/network/ingress.js';
 import { networkPolicyValidator } from '../validate/network/policy.js';
 import { ipAddressValidator, serviceCidrValidator } from '../validate/network/ranges.js';
@@ -14,8 +14,8 @@ function ingressHosts({ spec }: Ingress): string {
   const rules = spec?.rules ?? [];
   const hosts = rules.flatMap(({ host }) => host || []).slice(0, shownHostsMax);
   if (hosts.length === 0) return '*';
-  const isCut = rules.slice(0, -1).filter(({ host }) => host).length >= shownHostsMax;
-  const overflowText = isCut ? ` + ${rules.length - shownHostsMax} more...` : '';
+  const isTruncated = rules.slice(0, -1).filter(({ host }) => host).length >= shownHostsMax;
+  const overflowText = isTruncated ? ` + ${rules.length - shownHostsMax} more...` : '';
   return `${hosts.join(',')}${overflowText}`;
 }
 
@@ -28,7 +28,7 @@ export const ingress: BuiltInKind = {
   warner: ingressWarner,
   columns: [
     nameColumn,
-    column<Ingress>('Class', ({ spec }) => spec?.ingressClassName ?? none),
+    column<Ingress>('Class', ({ spec }) => spec?.ingressClassName ?? noneText),
     column<Ingress>('Hosts', ingressHosts),
     column<Ingress>('Address', ({ status }) =>
       [...new Set((status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname ?? ''))]
@@ -51,7 +51,7 @@ export const ingressClass: BuiltInKind = {
     column<IngressClass>('Controller', ({ spec }) => spec?.controller ?? ''),
     column<IngressClass>('Parameters', ({ spec }) => {
       const { apiGroup, kind, name } = spec?.parameters ?? {};
-      if (name === undefined) return none;
+      if (name === undefined) return noneText;
       return `${kind ?? ''}${apiGroup === undefined ? '' : `.${apiGroup}`}/${name}`;
     }),
     ageColumn,
@@ -72,8 +72,8 @@ export const networkPolicy: BuiltInKind = {
   ],
 };
 
-function ipParent({ spec }: IPAddress): string {
-  if (spec?.parentRef === undefined) return none;
+function formatParentRef({ spec }: IPAddress): string {
+  if (spec?.parentRef === undefined) return noneText;
   const { group = '', resource, namespace = '', name } = spec.parentRef;
   return [group === '' ? resource : `${resource}.${group}`, namespace, name]
     .filter((part) => part !== '')
@@ -85,7 +85,7 @@ export const ipAddress: BuiltInKind = {
   kind: 'IPAddress',
   shortNames: ['ip'],
   validator: ipAddressValidator,
-  columns: [nameColumn, column<IPAddress>('ParentRef', ipParent), { ...ageColumn, isUnlisted: true }],
+  columns: [nameColumn, column<IPAddress>('ParentRef', formatParentRef), { ...ageColumn, isUnlisted: true }],
 };
 
 export const serviceCidr: BuiltInKind = {

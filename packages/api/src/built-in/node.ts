@@ -1,13 +1,13 @@
 // Defines the Node and Lease kinds: their names, validation and `kubectl get` columns.
 
 import type { Lease, Node } from '../generated/types.js';
-import { ageColumn, column, nameColumn, none, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, wide } from '../printing/column.js';
 import { leaseValidator, nodeValidator } from '../validate/cluster/node.js';
 import { nodeWarner } from '../warnings/cluster.js';
 import type { BuiltInKind } from './contract.js';
 
 function nodeAddress(object: Node, type: string): string {
-  return object.status?.addresses?.find((address) => address.type === type)?.address ?? none;
+  return object.status?.addresses?.find((address) => address.type === type)?.address ?? noneText;
 }
 
 function nodeStatus(object: Node): string {
@@ -22,7 +22,7 @@ function nodeRoles(object: Node): string {
     .filter((label) => label.startsWith(prefix))
     .map((label) => label.slice(prefix.length));
   const uniqueRoles = new Set([...roles, object.metadata.labels?.['kubernetes.io/role']].filter(Boolean));
-  return [...uniqueRoles].sort().join(',') || none;
+  return [...uniqueRoles].sort().join(',') || noneText;
 }
 
 function kernelVersion(object: Node): string {

@@ -1,7 +1,7 @@
 // Defines the Pod and PodTemplate kinds: their names, validation and `kubectl get` columns.
 
 import type { Pod, PodTemplate } from '../generated/types.js';
-import { ageColumn, column, containerFieldText, nameColumn, none, selectorText, wide } from '../printing/column.js';
+import { ageColumn, column, containerFieldText, nameColumn, noneText, selectorText, wide } from '../printing/column.js';
 import { readinessGatesText, readyText, restartsText, statusText } from '../printing/pod-status.js';
 import { podTemplateValidator, podValidator } from '../validate/pod/pod.js';
 import { podTemplateWarner, podWarner } from '../warnings/workloads.js';
@@ -22,9 +22,9 @@ export const pod: BuiltInKind = {
     column<Pod>('Status', statusText),
     column<Pod>('Restarts', restartsText),
     ageColumn,
-    column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? none, wide),
-    column<Pod>('Node', (object) => object.spec?.nodeName ?? none, wide),
-    column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? none, wide),
+    column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? noneText, wide),
+    column<Pod>('Node', (object) => object.spec?.nodeName ?? noneText, wide),
+    column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? noneText, wide),
     column<Pod>('Readiness Gates', readinessGatesText, wide),
   ],
 };

@@ -3,13 +3,13 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { HorizontalPodAutoscaler, PodDisruptionBudget } from '../generated/types.js';
 import { isObject } from '../json/json.js';
-import { ageColumn, column, integer, nameColumn, none } from '../printing/column.js';
+import { ageColumn, column, integerType, nameColumn, noneText } from '../printing/column.js';
 import { autoscalerValidator } from '../validate/workloads/autoscaler.js';
 import { budgetValidator } from '../validate/workloads/sets.js';
 import type { BuiltInKind } from './contract.js';
 
 /** The Targets column shows at most this many metrics. */
-const metricsShown = 2;
+const shownMetricsMax = 2;
 
 /** Formats a metric's value in the form that its target uses. */
 function formatMetricValue(value: unknown, target: unknown): string {
@@ -39,15 +39,15 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
     const prefix = typeof name === 'string' ? `${name}: ` : '';
     return `${prefix}${formatMetricValue(currentValue, target)}/${formatMetricValue(target, target)}${averageSuffix(metric.type, target)}`;
   });
-  if (targets.length === 0) return none;
-  const shownText = targets.slice(0, metricsShown).join(', ');
-  return targets.length > metricsShown ? `${shownText} + ${targets.length - metricsShown} more...` : shownText;
+  if (targets.length === 0) return noneText;
+  const shownText = targets.slice(0, shownMetricsMax).join(', ');
+  return targets.length > shownMetricsMax ? `${shownText} + ${targets.length - shownMetricsMax} more...` : shownText;
 }
 
 const autoscalerColumns = [
   nameColumn,
   column<HorizontalPodAutoscaler>('Reference', ({ spec }) =>
-    spec === undefined ? none : `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,
+    spec === undefined ? noneText : `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,
   ),
   column<HorizontalPodAutoscaler>('Targets', autoscalerTargets),
   column<HorizontalPodAutoscaler>('MinPods', ({ spec }) => String(spec?.minReplicas ?? '<unset>')),
@@ -89,7 +89,7 @@ export const podDisruptionBudget: BuiltInKind = {
     column<PodDisruptionBudget>(
       'Allowed Disruptions',
       ({ status }) => status?.disruptionsAllowed ?? 0,
-      integer,
+      integerType,
     ),
     ageColumn,
   ],

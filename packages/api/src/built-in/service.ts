@@ -1,20 +1,20 @@
 // Defines Service, Endpoints and EndpointSlice: their names, validation and `kubectl get` columns.
 
 import type { EndpointSlice, Endpoints, Service } from '../generated/types.js';
-import { ageColumn, column, nameColumn, none, selectorText, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, noneText, selectorText, wide } from '../printing/column.js';
 import { endpointsValidator, sliceValidator } from '../validate/network/endpoints.js';
 import { serviceValidator } from '../validate/network/service.js';
 import { endpointsWarner, serviceWarner, sliceWarner } from '../warnings/network.js';
 import type { BuiltInKind } from './contract.js';
 
 function externalIp({ spec, status }: Service): string {
-  if (spec?.type === 'ExternalName') return spec.externalName ?? none;
+  if (spec?.type === 'ExternalName') return spec.externalName ?? noneText;
   const ingress = (status?.loadBalancer?.ingress ?? []).map(
     (address) => address.ip ?? address.hostname ?? '',
   );
   const externalAddresses = [...new Set(ingress.sort()), ...(spec?.externalIPs ?? [])];
   if (externalAddresses.length > 0) return externalAddresses.join(',');
-  return spec?.type === 'LoadBalancer' ? '<pending>' : none;
+  return spec?.type === 'LoadBalancer' ? '<pending>' : noneText;
 }
 
 function servicePorts({ spec }: Service): string {
@@ -22,7 +22,7 @@ function servicePorts({ spec }: Service): string {
     ({ port, nodePort, protocol }) =>
       `${port}${nodePort === undefined ? '' : `:${nodePort}`}/${protocol ?? 'TCP'}`,
   );
-  return ports.length === 0 ? none : ports.join(',');
+  return ports.length === 0 ? noneText : ports.join(',');
 }
 
 export const service: BuiltInKind = {
@@ -37,7 +37,7 @@ export const service: BuiltInKind = {
   columns: [
     nameColumn,
     column<Service>('Type', ({ spec }) => spec?.type ?? 'ClusterIP'),
-    column<Service>('Cluster-IP', ({ spec }) => spec?.clusterIP ?? none),
+    column<Service>('Cluster-IP', ({ spec }) => spec?.clusterIP ?? noneText),
     column<Service>('External-IP', externalIp),
     column<Service>('Port(s)', servicePorts),
     ageColumn,
@@ -59,7 +59,7 @@ function endpointsText({ subsets = [] }: Endpoints): string {
           addresses.map(({ ip }) => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`),
         ),
   );
-  return subsets.length === 0 ? none : abbreviateList(endpointTexts);
+  return subsets.length === 0 ? noneText : abbreviateList(endpointTexts);
 }
 
 export const endpoints: BuiltInKind = {

@@ -5,9 +5,9 @@ import type { DaemonSet, StatefulSet } from '../generated/types.js';
 import {
   ageColumn,
   column,
-  integer,
+  integerType,
   nameColumn,
-  none,
+  noneText,
   selectorText,
   templateColumns,
   wide,
@@ -26,11 +26,11 @@ export const daemonSet: BuiltInKind = {
   warner: daemonSetWarner,
   columns: [
     nameColumn,
-    column<DaemonSet>('Desired', ({ status }) => status?.desiredNumberScheduled ?? 0, integer),
-    column<DaemonSet>('Current', ({ status }) => status?.currentNumberScheduled ?? 0, integer),
-    column<DaemonSet>('Ready', ({ status }) => status?.numberReady ?? 0, integer),
-    column<DaemonSet>('Up-to-date', ({ status }) => status?.updatedNumberScheduled ?? 0, integer),
-    column<DaemonSet>('Available', ({ status }) => status?.numberAvailable ?? 0, integer),
+    column<DaemonSet>('Desired', ({ status }) => status?.desiredNumberScheduled ?? 0, integerType),
+    column<DaemonSet>('Current', ({ status }) => status?.currentNumberScheduled ?? 0, integerType),
+    column<DaemonSet>('Ready', ({ status }) => status?.numberReady ?? 0, integerType),
+    column<DaemonSet>('Up-to-date', ({ status }) => status?.updatedNumberScheduled ?? 0, integerType),
+    column<DaemonSet>('Available', ({ status }) => status?.numberAvailable ?? 0, integerType),
     column<DaemonSet>('Node Selector', ({ spec }) =>
       selectorText({ matchLabels: spec?.template.spec?.nodeSelector ?? {} }),
     ),
@@ -61,7 +61,7 @@ export const statefulSet: BuiltInKind = {
 
 function controllerOf({ metadata }: KubeObject): string {
   const owner = (metadata.ownerReferences ?? []).find(({ controller }) => controller === true);
-  if (owner === undefined) return none;
+  if (owner === undefined) return noneText;
   const [group] = owner.apiVersion.includes('/') ? owner.apiVersion.split('/') : [''];
   return `${owner.kind.toLowerCase()}${group === '' ? '' : `.${group}`}/${owner.name}`;
 }

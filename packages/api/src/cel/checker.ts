@@ -51,11 +51,11 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
   const checker = new Checker(declarations);
   const type = checker.typeOf(expr);
   if (checker.problems.length > 0) throw new CompileError(source, checker.problems);
-  const { mapping, exprTypes, overloads, resolvedNames, variables } = checker;
+  const { bindings, exprTypes, overloads, resolvedNames, variables } = checker;
   return {
     expr,
-    type: mapping.resolve(type, true),
-    typeOf: (subexpr) => mapping.resolve(exprTypes.get(subexpr) ?? types.dyn, true),
+    type: bindings.resolve(type, true),
+    typeOf: (subexpr) => bindings.resolve(exprTypes.get(subexpr) ?? types.dyn, true),
     overloadsOf: (subexpr) => overloads.get(subexpr) ?? [],
     nameOf: (subexpr) => resolvedNames.get(subexpr),
     variables,
@@ -64,7 +64,7 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
 }
 
 class Checker {
-  readonly mapping = new TypeBindings();
+  readonly bindings = new TypeBindings();
   readonly problems: Problem[] = [];
   readonly exprTypes = new Map<Expr, Type>();
   readonly overloads = new Map<Expr, readonly Overload[]>();
@@ -74,7 +74,7 @@ class Checker {
   /** Variables of comprehensions, the innermost last. */
   readonly #locals: (readonly [string, Type])[] = [];
   /** Lists that may mix types: the arguments of `format`. */
-  readonly #mixed = new Set<Expr>();
+  readonly #mixedTypeLists = new Set<Expr>();
 
   constructor(declarations: Declarations) {
     this.#declarations = declarations;
@@ -86,7 +86,7 @@ class Checker {
    */
   typeOf(expr: Expr): Type {
     const cachedType = this.exprTypes.get(expr);
-    if (cachedType !== undefined) return this.mapping.resolve(cachedType);
+    if (cachedType !== undefined) return this.bindings.resolve(cachedType);
     const type = this.#check(expr);
     this.exprTypes.set(expr, type);
     return type;
@@ -97,8 +97,8 @@ class Checker {
     return types.error;
   }
 
-  #mismatch(at: number, expected: Type, actualType: Type): Type {
-    const [a, b] = [expected, actualType].map((type) => formatType(this.mapping.resolve(type)));
+  #reportMismatch(at: number, expected: Type, actualType: Type): Type {
+    const [a, b] = [expected, actualType].map((type) => formatType(this.bindings.resolve(type)));
     return this.#report(at, `expected type '${a}' but found '${b}'`);
   }
 
@@ -113,7 +113,7 @@ class Checker {
       case 'call':
         return this.#checkCall(expr);
       case 'list':
-        return listOf(this.#commonType(expr.items, ({ value }) => value, this.#mixed.has(expr)));
+        return listOf(this.#commonType(expr.items, ({ value }) => value, this.#mixedTypeLists.has(expr)));
       case 'map': {
         const key = this.#commonType(
           expr.entries.map(({ key: value }) => ({ value, isOptional: false })),
@@ -156,11 +156,11 @@ class Checker {
     const namedType = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
     if (namedType !== undefined) return namedType;
     const type = this.#checkField(expr.at, expr.operand, expr.field);
-    return expr.isTest ? types.bool : this.mapping.resolve(type);
+    return expr.isPresenceTest ? types.bool : this.bindings.resolve(type);
   }
 
   #checkField(at: number, operand: Expr, field: string, isOptionalSelection = false): Type {
-    const operandType = this.mapping.resolve(this.typeOf(operand));
+    const operandType = this.bindings.resolve(this.typeOf(operand));
     const wasOptional = isOptional(operandType);
     const target = wasOptional ? (operandType.params[0] ?? types.dyn) : operandType;
     const type = this.#fieldTypeOf(at, target, field);
@@ -174,7 +174,7 @@ class Checker {
       case 'struct':
         return declaredType(target, field) ?? this.#report(at, `undefined field '${field}'`);
       case 'param':
-        this.mapping.tryAssign([types.dyn], [target]);
+        this.bindings.tryAssign([types.dyn], [target]);
         return types.dyn;
       case 'dyn':
       case 'error':
@@ -192,58 +192,58 @@ class Checker {
       const fieldName = field?.node === 'const' ? String(field.value) : '';
       return operand === undefined ? types.error : this.#checkField(at, operand, fieldName, true);
     }
-    if (name === 'format') for (const arg of args) this.#mixed.add(arg);
+    if (name === 'format') for (const arg of args) this.#mixedTypeLists.add(arg);
     const argTypes = args.map((arg) => this.typeOf(arg));
-    if (target === undefined) return this.#overload(expr, name.replace(/^\./, ''), argTypes, false);
+    if (target === undefined) return this.#resolveOverload(expr, name.replace(/^\./, ''), argTypes, false);
     // `a.b.c()` calls the function a.b.c if it exists, and otherwise the member function c of a.b.
     const qualified = qualifiedName(target);
     if (qualified !== undefined && functions.has(`${qualified}.${name}`)) {
       this.resolvedNames.set(expr, `${qualified}.${name}`);
-      return this.#overload(expr, `${qualified}.${name}`, argTypes, false);
+      return this.#resolveOverload(expr, `${qualified}.${name}`, argTypes, false);
     }
-    return this.#overload(expr, name, [this.typeOf(target), ...argTypes], true);
+    return this.#resolveOverload(expr, name, [this.typeOf(target), ...argTypes], true);
   }
 
-  #overload(expr: Expr, name: string, argTypes: readonly Type[], isMember: boolean): Type {
+  #resolveOverload(expr: Expr, name: string, argTypes: readonly Type[], isMember: boolean): Type {
     const candidates = this.#declarations.functions.get(name);
     if (candidates === undefined) return this.#undeclared(expr.at, name);
-    const matching: Overload[] = [];
+    const matchingOverloads: Overload[] = [];
     let result: Type | undefined;
     for (const overload of candidates) {
       if (overload.isMember !== isMember) continue;
       const names = new Map<string, Type>();
-      const expected = overload.args.map((type) => instantiate(type, names, this.mapping));
-      if (!this.mapping.tryAssign(argTypes, expected)) continue;
-      matching.push(overload);
-      const resultType = this.mapping.resolve(instantiate(overload.result, names, this.mapping));
+      const expected = overload.args.map((type) => instantiate(type, names, this.bindings));
+      if (!this.bindings.tryAssign(argTypes, expected)) continue;
+      matchingOverloads.push(overload);
+      const resultType = this.bindings.resolve(instantiate(overload.result, names, this.bindings));
       if (result === undefined) result = resultType;
       else if (result.kind !== 'dyn' && formatType(result) !== formatType(resultType)) result = types.dyn;
     }
-    this.overloads.set(expr, matching);
+    this.overloads.set(expr, matchingOverloads);
     if (result !== undefined) return result;
-    const typeTexts = argTypes.map((type) => formatType(this.mapping.resolve(type, true)));
+    const typeTexts = argTypes.map((type) => formatType(this.bindings.resolve(type, true)));
     const signature = isMember ? `${typeTexts[0]}.(${typeTexts.slice(1).join(', ')})` : `(${typeTexts.join(', ')})`;
     return this.#report(expr.at, `found no matching overload for '${name}' applied to '${signature}'`);
   }
 
   /** The common type of the elements of a list or map. Kubernetes does not allow mixed types. */
-  #commonType<T extends Item>(items: readonly T[], expr: (item: T) => Expr, isExempt = false): Type {
-    const mayMix = isExempt || this.#declarations.allowsMixedTypes;
-    let joined: Type | undefined;
+  #commonType<T extends Item>(items: readonly T[], expr: (item: T) => Expr, mayMixTypes = false): Type {
+    const mayMix = mayMixTypes || this.#declarations.allowsMixedTypes;
+    let commonType: Type | undefined;
     for (const item of items) {
       const subexpr = expr(item);
       let type = this.typeOf(subexpr);
       if (item.isOptional) {
-        const resolvedType = this.mapping.resolve(type);
+        const resolvedType = this.bindings.resolve(type);
         if (!isOptional(resolvedType) && resolvedType.kind !== 'dyn')
-          type = this.#mismatch(subexpr.at, optionalOf(resolvedType), resolvedType);
+          type = this.#reportMismatch(subexpr.at, optionalOf(resolvedType), resolvedType);
         else type = resolvedType.params[0] ?? types.dyn;
       }
-      if (joined === undefined) joined = type;
-      else if (this.mapping.tryAssign([joined], [type])) joined = mostGeneral(joined, type);
-      else joined = mayMix ? types.dyn : this.#mismatch(subexpr.at, joined, type);
+      if (commonType === undefined) commonType = type;
+      else if (this.bindings.tryAssign([commonType], [type])) commonType = mostGeneral(commonType, type);
+      else commonType = mayMix ? types.dyn : this.#reportMismatch(subexpr.at, commonType, type);
     }
-    return joined ?? this.mapping.newTypeParameter();
+    return commonType ?? this.bindings.newTypeParameter();
   }
 
   #struct({ at, name, fields }: Expr & { readonly node: 'struct' }): Type {
@@ -254,8 +254,8 @@ class Checker {
       const actualType = isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;
       const expected = declaredType(type, field);
       if (expected === undefined) this.#report(position, `undefined field '${field}'`);
-      else if (!this.mapping.tryAssign([actualType], [expected])) {
-        const [a, b] = [expected, actualType].map((type) => formatType(this.mapping.resolve(type)));
+      else if (!this.bindings.tryAssign([actualType], [expected])) {
+        const [a, b] = [expected, actualType].map((type) => formatType(this.bindings.resolve(type)));
         this.#report(position, `expected type of field '${field}' is '${a}' but provided type is '${b}'`);
       }
     }
@@ -263,7 +263,7 @@ class Checker {
   }
 
   #checkFold(fold: Fold): Type {
-    const range = this.mapping.resolve(this.typeOf(fold.range));
+    const range = this.bindings.resolve(this.typeOf(fold.range));
     const accumulator = this.typeOf(fold.init);
     this.#locals.push([fold.accumulator, accumulator]);
     const [firstType, secondType] = this.#loopVariableTypes(fold.range.at, range, fold.variable2 !== undefined);
@@ -274,12 +274,12 @@ class Checker {
     this.#locals.length -= fold.variable2 === undefined ? 1 : 2;
     const result = this.typeOf(fold.result);
     this.#locals.length -= 1;
-    return this.mapping.resolve(result);
+    return this.bindings.resolve(result);
   }
 
   #require(expr: Expr, expected: Type): void {
     const actualType = this.typeOf(expr);
-    if (!this.mapping.tryAssign([expected], [actualType])) this.#mismatch(expr.at, expected, actualType);
+    if (!this.bindings.tryAssign([expected], [actualType])) this.#reportMismatch(expr.at, expected, actualType);
   }
 
   /** The types of the variables of a comprehension. */
@@ -293,7 +293,7 @@ class Checker {
       case 'dyn':
       case 'error':
       case 'param':
-        this.mapping.tryAssign([types.dyn], [range]);
+        this.bindings.tryAssign([types.dyn], [range]);
         return [types.dyn, types.dyn];
       default: {
         const reason = 'cannot be range of a comprehension (must be list, map, or dynamic)';

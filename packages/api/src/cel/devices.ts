@@ -4,7 +4,7 @@ import type { Device, DeviceAttribute } from '../generated/types.js';
 import { CelEnvironment, type CelProgram } from './environment.js';
 import { Quantity } from './library/quantity.js';
 import { Semver } from './library/semver.js';
-import { mapOf, opaque, structOf, type Type, types } from './types.js';
+import { mapOf, opaqueType, structOf, type Type, types } from './types.js';
 import { EntryMap, EvaluationError, typeNameOf, type Value } from './values.js';
 
 /** Kubernetes' limit for one evaluation of a selector. */
@@ -15,7 +15,7 @@ const domainMapType = (type: Type) => mapOf(types.string, mapOf(types.string, ty
 const deviceFields = Object.entries({
   driver: types.string,
   attributes: domainMapType(types.dyn),
-  capacity: domainMapType(opaque('kubernetes.Quantity')),
+  capacity: domainMapType(opaqueType('kubernetes.Quantity')),
 }).map(([property, type]) => [property, { property, type }] as const);
 
 /** Compiles a selector of a DeviceClass or ResourceClaim (KEP-4381). Throws CompileError. */

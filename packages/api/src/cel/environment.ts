@@ -98,7 +98,7 @@ export class CelEnvironment {
       structOf: hasPatches ? patchType : () => undefined,
       allowsMixedTypes,
     });
-    const problems = literalProblems(expr);
+    const problems = findLiteralProblems(expr);
     if (problems.length > 0) throw new CompileError(source, problems);
     return new CelProgram(checkedExpr);
   }
@@ -159,7 +159,7 @@ const literalParsers: Readonly<Record<string, (text: string) => unknown>> = {
   findAll: compilePattern,
 };
 
-function literalProblems(expr: Expr): Problem[] {
+function findLiteralProblems(expr: Expr): Problem[] {
   const problems: Problem[] = [];
   const visitedExprs = new Set<Expr>();
   const visit = (subexpr: Expr): void => {

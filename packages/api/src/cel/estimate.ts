@@ -82,11 +82,11 @@ class Estimator {
       case 'const':
         return { cost: zero, size: exactRange(sizeOf(expr.value)) };
       case 'ident':
-        return this.#ident(expr);
+        return this.#estimateIdent(expr);
       case 'select': {
-        if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#ident(expr);
+        if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#estimateIdent(expr);
         const operand = this.estimate(expr.operand);
-        if (expr.isTest) return { cost: operand.cost };
+        if (expr.isPresenceTest) return { cost: operand.cost };
         const { kind } = this.#checkedExpr.typeOf(expr.operand);
         const isCharged = kind === 'map' || kind === 'struct' || kind === 'param';
         return {
@@ -125,7 +125,7 @@ class Estimator {
     }
   }
 
-  #ident(expr: Expr): Estimate {
+  #estimateIdent(expr: Expr): Estimate {
     const name = expr.node === 'ident' ? expr.name : '';
     const local = this.#locals.findLast(([localName]) => localName === name);
     if (local !== undefined) {
@@ -157,7 +157,7 @@ class Estimator {
         entries: unionEntries(second.entries, third.entries),
       };
     if (overloads.length === 0) return { cost: sum(accessCost, total) };
-    const operands = estimates.map((estimate, index) => this.#operand(argExprs[index], estimate));
+    const operands = estimates.map((estimate, index) => this.#toOperand(argExprs[index], estimate));
     const overloadEstimates = overloads.map(({ cost }) => cost.estimate(operands));
     const sizes = overloadEstimates.flatMap(({ size }) => size ?? []);
     const callEstimate = {
@@ -171,7 +171,7 @@ class Estimator {
       : callEstimate;
   }
 
-  #operand(expr: Expr | undefined, { size, source }: Estimate): Operand {
+  #toOperand(expr: Expr | undefined, { size, source }: Estimate): Operand {
     return {
       size: size ?? unknownSize,
       type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checkedExpr.typeOf(expr),

@@ -59,7 +59,7 @@ export function indexOverloads(libraries: readonly Library[]): Functions {
   return overloadsByName;
 }
 
-const kindOfName: Readonly<Record<string, Type['kind']>> = {
+const kindByTypeName: Readonly<Record<string, Type['kind']>> = {
   null_type: 'null',
   'google.protobuf.Timestamp': 'timestamp',
   'google.protobuf.Duration': 'duration',
@@ -73,7 +73,7 @@ export function accepts({ kind, name }: Type, value: Value): boolean {
   if (kind === 'map' || kind === 'struct') return isMap(value);
   const valueTypeName = typeNameOf(value);
   if (kind === 'opaque') return valueTypeName === name;
-  return !(value instanceof Opaque) && (kindOfName[valueTypeName] ?? valueTypeName) === kind;
+  return !(value instanceof Opaque) && (kindByTypeName[valueTypeName] ?? valueTypeName) === kind;
 }
 
 function isMap(value: Value): value is MapValue {

@@ -14,7 +14,7 @@ export {
 export { escapeName, isReserved } from './field-names.js';
 export { BudgetError } from './interpreter.js';
 export { AuthorizerValue, ResourceCheck } from './library/authorizer.js';
-export { misplacedTypes } from './patches.js';
+export { findTypeNameErrors } from './patches.js';
 export { CompileError } from './syntax.js';
 export { toJson } from './to-json.js';
 export {
@@ -22,7 +22,7 @@ export {
   formatType,
   listOf,
   mapOf,
-  opaque,
+  opaqueType,
   optionalOf,
   structOf,
   type Type,

@@ -7,7 +7,7 @@ import {
   EvaluationError,
   isList,
   MapValue,
-  noOverload,
+  noOverloadError,
   Opaque,
   Optional,
   TypeValue,
@@ -29,17 +29,17 @@ export class BudgetError extends Error {
 export class Evaluation {
   readonly variables: (name: string) => Value | undefined;
   readonly locals: Value[] = [];
-  readonly #limit: number;
+  readonly #costLimit: number;
   cost = 0;
 
-  constructor(variables: (name: string) => Value | undefined, limit: number) {
+  constructor(variables: (name: string) => Value | undefined, costLimit: number) {
     this.variables = variables;
-    this.#limit = limit;
+    this.#costLimit = costLimit;
   }
 
   charge(units: number): void {
     this.cost += units;
-    if (this.cost > this.#limit) throw new BudgetError();
+    if (this.cost > this.#costLimit) throw new BudgetError();
   }
 }
 
@@ -59,7 +59,7 @@ export function plan(checkedExpr: CheckedExpr): Evaluator {
 class Planner {
   readonly #checkedExpr: CheckedExpr;
   /** Variables of comprehensions, in the order of `Evaluation.locals`. */
-  readonly #locals: string[] = [];
+  readonly #localNames: string[] = [];
   /**
    * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
    */
@@ -80,7 +80,7 @@ class Planner {
       case 'const':
         return () => expr.value;
       case 'ident':
-        return this.#ident(expr, expr.name);
+        return this.#planIdentifier(expr, expr.name);
       case 'select':
         return this.#select(expr);
       case 'call':
@@ -88,7 +88,7 @@ class Planner {
       case 'list':
         return this.#planList(expr);
       case 'map':
-        return this.#map(expr);
+        return this.#planMap(expr);
       case 'struct':
         return this.#struct(expr);
       case 'fold':
@@ -98,8 +98,8 @@ class Planner {
     }
   }
 
-  #ident(expr: Expr, written: string): Evaluator {
-    const slot = this.#locals.lastIndexOf(written);
+  #planIdentifier(expr: Expr, written: string): Evaluator {
+    const slot = this.#localNames.lastIndexOf(written);
     if (slot >= 0)
       return (evaluation) => {
         evaluation.charge(1);
@@ -121,10 +121,10 @@ class Planner {
   }
 
   #select(expr: Select): Evaluator {
-    const { operand, field, isTest } = expr;
-    if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#ident(expr, '');
+    const { operand, field, isPresenceTest } = expr;
+    if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#planIdentifier(expr, '');
     const evaluateOperand = this.evaluatorFor(operand);
-    if (isTest)
+    if (isPresenceTest)
       return (evaluation) => {
         const value = evaluateOperand(evaluation);
         const fieldValue = fieldOf(value, field);
@@ -147,14 +147,14 @@ class Planner {
     const evaluators = item === undefined ? args.map((arg) => this.evaluatorFor(arg)) : [];
     const [a, b, c] = evaluators;
     if (item !== undefined && args[0] !== undefined) return planAppend(this.evaluatorFor(args[0]), item);
-    if (name === '@not_strictly_false' && a !== undefined) return notStrictlyFalse(a);
+    if (name === '@not_strictly_false' && a !== undefined) return planNotStrictlyFalse(a);
     if (target !== undefined && a !== undefined && (name === 'or' || name === 'orValue'))
       return planOptionalOr(this.evaluatorFor(target), a, name === 'orValue');
     if (a !== undefined && b !== undefined) {
-      if (name === '_&&_') return logical(a, b, false);
-      if (name === '_||_') return logical(a, b, true);
+      if (name === '_&&_') return planLogicalOperator(a, b, false);
+      if (name === '_||_') return planLogicalOperator(a, b, true);
       if (name === '_?_:_' && c !== undefined) return planConditional(a, b, c);
-      if (name === '_?._') return (evaluation) => optionalField(evaluation, a(evaluation), b(evaluation));
+      if (name === '_?._') return (evaluation) => selectOptionalField(evaluation, a(evaluation), b(evaluation));
     }
     const overloads = this.#checkedExpr.overloadsOf(expr);
     const isMember = target !== undefined && overloads[0]?.isMember === true;
@@ -163,7 +163,7 @@ class Planner {
     const isOverloadResolved =
       overloads.length === 1 && operandExprs.every((arg) => isStaticallyChecked(this.#checkedExpr.typeOf(arg)));
     // Any number can be an index, so only the list or map selects the overload of an index operator.
-    return invoke(operands, overloads, isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length);
+    return planOverloadCall(operands, overloads, isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length);
   }
 
   /**
@@ -191,7 +191,7 @@ class Planner {
     };
   }
 
-  #map({ entries }: Expr & { readonly node: 'map' }): Evaluator {
+  #planMap({ entries }: Expr & { readonly node: 'map' }): Evaluator {
     const evaluators = entries.map(({ key, value, isOptional }) => ({
       key: this.evaluatorFor(key),
       step: this.evaluatorFor(value),
@@ -232,14 +232,14 @@ class Planner {
     const { variable, variable2, accumulator } = fold;
     const range = this.evaluatorFor(fold.range);
     const init = this.evaluatorFor(fold.init);
-    const slot = this.#locals.push(accumulator) - 1;
-    this.#locals.push(variable);
-    if (variable2 !== undefined) this.#locals.push(variable2);
+    const slot = this.#localNames.push(accumulator) - 1;
+    this.#localNames.push(variable);
+    if (variable2 !== undefined) this.#localNames.push(variable2);
     const condition = this.evaluatorFor(fold.condition);
     const loopStep = this.evaluatorFor(fold.step);
-    this.#locals.length = slot + 1;
+    this.#localNames.length = slot + 1;
     const result = this.evaluatorFor(fold.result);
-    this.#locals.length = slot;
+    this.#localNames.length = slot;
     return (evaluation) => {
       const elements = elementsOf(range(evaluation), variable2 !== undefined);
       const { locals } = evaluation;
@@ -288,13 +288,13 @@ function deferErrors(step: () => Value): Value {
  * Plans a call to the first overload that accepts the arguments. Only the given number of leading arguments
  * is type-checked at run time.
  */
-function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], checkCount: number): Evaluator {
-  const [only] = overloads;
+function planOverloadCall(operands: readonly Evaluator[], overloads: readonly Overload[], checkCount: number): Evaluator {
+  const [firstOverload] = overloads;
   return (evaluation) => {
     const values = operands.map((operand) => operand(evaluation));
     const chosenOverload =
-      checkCount === 0 ? only : overloads.find((overload) => matchesOverload(overload, values, checkCount));
-    if (chosenOverload === undefined) throw noOverload();
+      checkCount === 0 ? firstOverload : overloads.find((overload) => matchesOverload(overload, values, checkCount));
+    if (chosenOverload === undefined) throw noOverloadError();
     const result = chosenOverload.call(values);
     evaluation.charge(chosenOverload.cost.actual(values, result));
     return result;
@@ -316,23 +316,23 @@ function planAppend(list: Evaluator, item: Evaluator): Evaluator {
 }
 
 /** `false && error` and `error && false` are false. `shortCircuitValue` is the value that decides the result alone. */
-function logical(left: Evaluator, right: Evaluator, shortCircuitValue: boolean): Evaluator {
+function planLogicalOperator(left: Evaluator, right: Evaluator, shortCircuitValue: boolean): Evaluator {
   return (evaluation) => {
     const leftValue = deferErrors(() => left(evaluation));
     if (leftValue === shortCircuitValue) return shortCircuitValue;
     const rightValue = right(evaluation);
     if (rightValue === shortCircuitValue) return shortCircuitValue;
     if (leftValue instanceof Failure) throw leftValue.error;
-    if (typeof leftValue !== 'boolean' || typeof rightValue !== 'boolean') throw noOverload();
+    if (typeof leftValue !== 'boolean' || typeof rightValue !== 'boolean') throw noOverloadError();
     return !shortCircuitValue;
   };
 }
 
-function planConditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evaluator {
+function planConditional(condition: Evaluator, yes: Evaluator, whenFalse: Evaluator): Evaluator {
   return (evaluation) => {
     const value = condition(evaluation);
-    if (typeof value !== 'boolean') throw noOverload();
-    return value ? yes(evaluation) : no(evaluation);
+    if (typeof value !== 'boolean') throw noOverloadError();
+    return value ? yes(evaluation) : whenFalse(evaluation);
   };
 }
 
@@ -341,13 +341,13 @@ function planOptionalOr(optional: Evaluator, fallback: Evaluator, shouldUnwrap: 
   return (evaluation) => {
     const receiver = optional(evaluation);
     evaluation.charge(1);
-    if (!(receiver instanceof Optional)) throw noOverload();
+    if (!(receiver instanceof Optional)) throw noOverloadError();
     if (receiver.value === undefined) return fallback(evaluation);
     return shouldUnwrap ? receiver.value : receiver;
   };
 }
 
-function notStrictlyFalse(operand: Evaluator): Evaluator {
+function planNotStrictlyFalse(operand: Evaluator): Evaluator {
   return (evaluation) => {
     const value = deferErrors(() => operand(evaluation));
     evaluation.charge(1);
@@ -356,18 +356,18 @@ function notStrictlyFalse(operand: Evaluator): Evaluator {
 }
 
 function unwrapOptional(value: Value): Value | undefined {
-  if (!(value instanceof Optional)) throw noOverload();
+  if (!(value instanceof Optional)) throw noOverloadError();
   return value.value;
 }
 
 /** Returns undefined if the field is absent. Selecting from an optional returns an optional. */
 function fieldOf(value: Value, field: string): Value | undefined {
   if (value instanceof MapValue) return value.get(field);
-  if (!(value instanceof Optional)) throw noOverload();
+  if (!(value instanceof Optional)) throw noOverloadError();
   return value.value === undefined ? value : new Optional(fieldOf(value.value, field));
 }
 
-function optionalField(evaluation: Evaluation, value: Value, field: Value): Value {
+function selectOptionalField(evaluation: Evaluation, value: Value, field: Value): Value {
   evaluation.charge(1);
   if (value instanceof Optional && value.value === undefined) return value;
   const fieldValue = fieldOf(value instanceof Optional ? (value.value ?? null) : value, String(field));

@@ -21,7 +21,7 @@ export class SyntaxProblem extends Error implements Problem {
 }
 
 const space = /(?:[\s\f]+|\/\/[^\n]*)+/y;
-const ident = /[A-Za-z_]\w*/y;
+const identifierPattern = /[A-Za-z_]\w*/y;
 const quoted = /`([\w.\-/ ]+)`/y;
 const numberPattern =
   /0[xX][0-9a-fA-F]+[uU]?|(?:\d+\.\d+(?:[eE][+-]?\d+)?|\.\d+(?:[eE][+-]?\d+)?|\d+[eE][+-]?\d+)|\d+[uU]?/y;
@@ -45,44 +45,44 @@ const intMax = 2n ** 63n;
 export function tokenize(source: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;
-  const match = (pattern: RegExp) => {
+  const consume = (pattern: RegExp) => {
     pattern.lastIndex = at;
     const tokenMatch = pattern.exec(source);
     if (tokenMatch !== null) at = pattern.lastIndex;
     return tokenMatch;
   };
   for (;;) {
-    match(space);
+    consume(space);
     const start = at;
     if (at >= source.length) return [...tokens, { type: 'end', text: '<EOF>', at }];
-    const literal = match(stringPattern);
-    const numberMatch = literal === null ? match(numberPattern) : null;
-    if (literal !== null) {
-      const parts = literal.slice(1).filter((part) => part !== undefined);
+    const stringMatch = consume(stringPattern);
+    const numberMatch = stringMatch === null ? consume(numberPattern) : null;
+    if (stringMatch !== null) {
+      const parts = stringMatch.slice(1).filter((part) => part !== undefined);
       const value = decodeStringLiteral(parts[0] ?? '', parts[1] ?? '', start);
-      tokens.push({ type: 'literal', text: literal[0], at: start, value });
+      tokens.push({ type: 'literal', text: stringMatch[0], at: start, value });
     } else if (numberMatch !== null)
       tokens.push({ type: 'literal', text: numberMatch[0], at: start, value: decodeNumberLiteral(numberMatch[0], start) });
-    else tokens.push(wordOrSymbol(match, start, source));
+    else tokens.push(wordOrSymbol(consume, start, source));
   }
 }
 
 const keywordLiterals: Readonly<Record<string, Value>> = { true: true, false: false, null: null };
 
-function wordOrSymbol(match: (pattern: RegExp) => RegExpExecArray | null, at: number, source: string): Token {
-  const word = match(ident);
+function wordOrSymbol(consume: (pattern: RegExp) => RegExpExecArray | null, at: number, source: string): Token {
+  const word = consume(identifierPattern);
   if (word !== null) {
     const [name] = word;
     const value = Object.hasOwn(keywordLiterals, name) ? keywordLiterals[name] : undefined;
     if (value !== undefined) return { type: 'literal', text: name, at, value };
     return { type: name === 'in' ? 'symbol' : 'ident', text: name, at };
   }
-  const quotedName = match(quoted);
+  const quotedName = consume(quoted);
   if (quotedName !== null) return { type: 'quoted', text: quotedName[1] ?? '', at };
-  const tokenMatch = match(symbol);
+  const tokenMatch = consume(symbol);
   if (tokenMatch !== null) return { type: 'symbol', text: tokenMatch[0], at };
-  const letter = String.fromCodePoint(source.codePointAt(at) ?? 0);
-  throw new SyntaxProblem(at, `Syntax error: token recognition error at: '${letter}'`);
+  const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
+  throw new SyntaxProblem(at, `Syntax error: token recognition error at: '${character}'`);
 }
 
 function decodeNumberLiteral(written: string, at: number): Value {
@@ -138,9 +138,9 @@ function decodeStringLiteral(prefix: string, body: string, at: number): Value {
         throw new SyntaxProblem(at, 'Syntax error: invalid unicode code point');
       pieces.push(isBytes ? point : String.fromCodePoint(point));
     } else if (simple !== undefined) {
-      const letter = simpleEscapes[simple];
-      if (letter === undefined) throw new SyntaxProblem(at, 'Syntax error: unable to unescape string');
-      pieces.push(letter);
+      const character = simpleEscapes[simple];
+      if (character === undefined) throw new SyntaxProblem(at, 'Syntax error: unable to unescape string');
+      pieces.push(character);
     } else pieces.push(whole);
   }
   if (!isBytes) return pieces.join('');

@@ -17,9 +17,9 @@ export function expandMacro(call: MacroCall): Expr | undefined {
   if (target === undefined) return name === 'has' && args.length === 1 ? expandHas(call) : undefined;
   if (name === 'bind' && args.length === 3 && target.node === 'ident' && target.name === 'cel')
     return expandBind(call);
-  const isExtreme = target.node === 'ident' && target.name === 'math' && /^(least|greatest)$/.test(name);
-  if (isExtreme && args.length > 2) {
-    const make = nodeFactory(call.at);
+  const isLeastOrGreatest = target.node === 'ident' && target.name === 'math' && /^(least|greatest)$/.test(name);
+  if (isLeastOrGreatest && args.length > 2) {
+    const make = createNodeFactory(call.at);
     return make.call(`math.${name}`, make.list(...args));
   }
   const key = `${name} ${args.length}`;
@@ -27,7 +27,7 @@ export function expandMacro(call: MacroCall): Expr | undefined {
 }
 
 /** Creates nodes at the position of a macro. */
-function nodeFactory(position: number) {
+function createNodeFactory(position: number) {
   const call = (name: string, ...args: Expr[]): Expr => ({
     node: 'call',
     at: position,
@@ -61,13 +61,13 @@ function nodeFactory(position: number) {
 
 function expandHas({ at: position, args }: MacroCall): Expr {
   const [arg] = args;
-  if (arg?.node === 'select' && !arg.isTest) return { ...arg, at: position, isTest: true };
+  if (arg?.node === 'select' && !arg.isPresenceTest) return { ...arg, at: position, isPresenceTest: true };
   throw new SyntaxProblem(arg?.at ?? position, 'invalid argument to has() macro');
 }
 
 function expandBind({ at: position, args }: MacroCall): Expr {
   const [variable, init, result] = args;
-  const make = nodeFactory(position);
+  const make = createNodeFactory(position);
   if (variable?.node !== 'ident' || init === undefined || result === undefined)
     throw new SyntaxProblem(variable?.at ?? position, 'cel.bind() variable names must be simple identifiers');
   return make.fold({
@@ -100,7 +100,7 @@ function splitArguments(
   if (variable === variable2)
     throw new SyntaxProblem(args[1]?.at ?? position, `duplicate variable name: ${variable}`);
   const bodyArgs = args.slice(hasTwoVariables ? 2 : 1);
-  const make = nodeFactory(position);
+  const make = createNodeFactory(position);
   return {
     make,
     loopHeader: { range: target, variable, variable2 },
@@ -146,7 +146,7 @@ const expandExistsOne =
     });
   };
 
-type NodeFactory = ReturnType<typeof nodeFactory>;
+type NodeFactory = ReturnType<typeof createNodeFactory>;
 
 /** Builds a list or map. `addElement` returns the accumulator with one more element. */
 const transform =
@@ -189,30 +189,30 @@ const filter: MacroExpander = (macro) => {
  * `x.optMap(v, f(v))` is an optional of f(v) if x has a value. `optFlatMap` returns
  * f(v), which is an optional itself.
  */
-const optionalMap =
+const optMapExpander =
   (isFlat: boolean): MacroExpander =>
   ({ at: position, args, target, name }) => {
     const [variable, body] = args;
-    const make = nodeFactory(position);
+    const make = createNodeFactory(position);
     if (variable?.node !== 'ident' || body === undefined)
       throw new SyntaxProblem(
         variable?.at ?? position,
         `${name}() variable name must be a simple identifier`,
       );
-    const member = (method: string): Expr => ({ node: 'call', at: position, name: method, target, args: [] });
+    const callMethod = (method: string): Expr => ({ node: 'call', at: position, name: method, target, args: [] });
     const result = make.fold({
       range: make.list(),
       variable: '#unused',
       variable2: undefined,
       accumulator: variable.name,
-      init: member('value'),
+      init: callMethod('value'),
       condition: make.constant(false),
       step: make.ident(variable.name),
       result: body,
     });
     return make.call(
       '_?_:_',
-      member('hasValue'),
+      callMethod('hasValue'),
       isFlat ? result : make.call('optional.of', result),
       make.call('optional.none'),
     );
@@ -237,6 +237,6 @@ const macros: Readonly<Record<string, MacroExpander>> = {
   'transformMap 4': transformMap,
   'transformMapEntry 3': transformMapEntry,
   'transformMapEntry 4': transformMapEntry,
-  'optMap 2': optionalMap(false),
-  'optFlatMap 2': optionalMap(true),
+  'optMap 2': optMapExpander(false),
+  'optFlatMap 2': optMapExpander(true),
 };

@@ -65,18 +65,18 @@ class Parser {
     return token;
   }
 
-  #is(text: string): boolean {
+  #isAtSymbol(text: string): boolean {
     const { type, text: tokenText } = this.#token;
     return type === 'symbol' && tokenText === text;
   }
 
   #accept(text: string): Token | undefined {
-    return this.#is(text) ? this.#take() : undefined;
+    return this.#isAtSymbol(text) ? this.#take() : undefined;
   }
 
   #expect(text: string): Token {
     const { text: tokenText, at } = this.#token;
-    if (this.#is(text)) return this.#take();
+    if (this.#isAtSymbol(text)) return this.#take();
     throw new SyntaxProblem(at, `Syntax error: mismatched input '${tokenText}' expecting '${text}'`);
   }
 
@@ -98,12 +98,12 @@ class Parser {
   }
 
   /** Long chains become balanced trees, so that they are no deeper than necessary. */
-  #parseChain(symbol: string, name: string, operand: () => Expr): Expr {
-    const terms = [operand()];
+  #parseChain(symbol: string, name: string, parseOperand: () => Expr): Expr {
+    const terms = [parseOperand()];
     const positions: number[] = [];
     for (let operator = this.#accept(symbol); operator !== undefined; operator = this.#accept(symbol)) {
       positions.push(operator.at);
-      terms.push(operand());
+      terms.push(parseOperand());
     }
     const buildBalancedTree = (from: number, to: number): Expr => {
       const middle = Math.floor((from + to + 1) / 2);
@@ -127,33 +127,33 @@ class Parser {
     return this.#parseBinary(['+', '-'], () => this.#parseBinary(['*', '/', '%'], () => this.#unary()));
   }
 
-  #parseBinary(symbols: readonly string[], operand: () => Expr): Expr {
-    let left = operand();
+  #parseBinary(symbols: readonly string[], parseOperand: () => Expr): Expr {
+    let left = parseOperand();
     while (this.#token.type === 'symbol' && symbols.includes(this.#token.text)) {
       const { text, at } = this.#take();
-      left = callNode(at, `_${text}_`, left, operand());
+      left = callNode(at, `_${text}_`, left, parseOperand());
     }
     return left;
   }
 
   #unary(): Expr {
     const firstToken = this.#token;
-    if (!this.#is('!') && !this.#is('-')) return this.#member(this.#primary());
+    if (!this.#isAtSymbol('!') && !this.#isAtSymbol('-')) return this.#parseMember(this.#primary());
     const nextToken = this.#tokens[this.#tokenIndex + 1];
     if (firstToken.text === '-' && nextToken?.type === 'literal' && isNumber(nextToken.value)) {
       this.#take();
       this.#take();
       const value = nextToken.value;
-      return this.#member({ node: 'const', at: firstToken.at, value: -value });
+      return this.#parseMember({ node: 'const', at: firstToken.at, value: -value });
     }
     let operatorCount = 0;
     while (this.#accept(firstToken.text) !== undefined) operatorCount += 1;
-    const operand = this.#is('!') || this.#is('-') ? this.#unary() : this.#member(this.#primary());
+    const operand = this.#isAtSymbol('!') || this.#isAtSymbol('-') ? this.#unary() : this.#parseMember(this.#primary());
     if (operatorCount % 2 === 0) return operand;
     return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
 
-  #member(primaryExpr: Expr): Expr {
+  #parseMember(primaryExpr: Expr): Expr {
     let expr = primaryExpr;
     for (;;) {
       const { at } = this.#token;
@@ -168,13 +168,13 @@ class Parser {
         if (isOptional) {
           const name: Expr = { node: 'const', at: field.at, value: field.text };
           expr = callNode(at, '_?._', expr, name);
-        } else if (this.#is('(') && field.type === 'ident') expr = this.#parseCall(field.text, expr);
-        else expr = { node: 'select', at, operand: expr, field: field.text, isTest: false };
+        } else if (this.#isAtSymbol('(') && field.type === 'ident') expr = this.#parseCall(field.text, expr);
+        else expr = { node: 'select', at, operand: expr, field: field.text, isPresenceTest: false };
       } else if (this.#accept('[') !== undefined) {
         const name = this.#accept('?') === undefined ? '_[_]' : '_[?_]';
         expr = callNode(at, name, expr, this.#parseExpr());
         this.#expect(']');
-      } else if (this.#is('{') && qualifiedName(expr) !== undefined)
+      } else if (this.#isAtSymbol('{') && qualifiedName(expr) !== undefined)
         expr = this.#struct(qualifiedName(expr) ?? '');
       else return expr;
     }
@@ -183,7 +183,7 @@ class Parser {
   #parseCall(name: string, target: Expr | undefined): Expr {
     const { at } = this.#expect('(');
     const args: Expr[] = [];
-    while (!this.#is(')')) {
+    while (!this.#isAtSymbol(')')) {
       args.push(this.#parseExpr());
       if (this.#accept(',') === undefined) break;
     }
@@ -199,9 +199,9 @@ class Parser {
       return { node: 'const', at, value };
     }
     if (type === 'ident' || (type === 'symbol' && text === '.')) {
-      const name = type === 'ident' ? text : `.${this.#ident()}`;
+      const name = type === 'ident' ? text : `.${this.#parseIdentifier()}`;
       if (reserved.has(name.replace('.', ''))) throw new SyntaxProblem(at, `reserved identifier: ${name}`);
-      return this.#is('(') ? this.#parseCall(name, undefined) : { node: 'ident', at, name };
+      return this.#isAtSymbol('(') ? this.#parseCall(name, undefined) : { node: 'ident', at, name };
     }
     if (type === 'symbol' && text === '(') {
       const inner = this.#parseExpr();
@@ -209,11 +209,11 @@ class Parser {
       return inner;
     }
     if (type === 'symbol' && text === '[') {
-      const items = this.#items(']', () => this.#item());
+      const items = this.#parseItems(']', () => this.#parseItem());
       return { node: 'list', at, items };
     }
     if (type === 'symbol' && text === '{') {
-      const entries = this.#items('}', (): Entry => {
+      const entries = this.#parseItems('}', (): Entry => {
         const isOptional = this.#accept('?') !== undefined;
         const key = this.#parseExpr();
         this.#expect(':');
@@ -224,22 +224,22 @@ class Parser {
     throw new SyntaxProblem(at, `Syntax error: mismatched input '${text}' expecting ${expectedTokens}`);
   }
 
-  #ident(): string {
+  #parseIdentifier(): string {
     const { type, text, at } = this.#take();
     if (type === 'ident') return text;
     throw new SyntaxProblem(at, `Syntax error: mismatched input '${text}' expecting IDENTIFIER`);
   }
 
-  #item(): Item {
+  #parseItem(): Item {
     const isOptional = this.#accept('?') !== undefined;
     return { value: this.#parseExpr(), isOptional };
   }
 
   /** Parses elements up to `end`, with an optional comma after the last one. */
-  #items<T>(closingSymbol: string, item: () => T): T[] {
+  #parseItems<T>(closingSymbol: string, parseItem: () => T): T[] {
     const items: T[] = [];
-    while (!this.#is(closingSymbol)) {
-      items.push(item());
+    while (!this.#isAtSymbol(closingSymbol)) {
+      items.push(parseItem());
       if (this.#accept(',') === undefined) break;
     }
     this.#expect(closingSymbol);
@@ -248,7 +248,7 @@ class Parser {
 
   #struct(name: string): Expr {
     const { at } = this.#expect('{');
-    const fields = this.#items('}', (): FieldInitializer => {
+    const fields = this.#parseItems('}', (): FieldInitializer => {
       const isOptional = this.#accept('?') !== undefined;
       const { text, type, at: position } = this.#take();
       if (type !== 'ident' && type !== 'quoted')
@@ -274,7 +274,7 @@ export function callNode(at: number, name: string, ...args: Expr[]): Expr {
  */
 export function qualifiedName(expr: Expr): string | undefined {
   if (expr.node === 'ident') return expr.name;
-  if (expr.node !== 'select' || expr.isTest) return undefined;
+  if (expr.node !== 'select' || expr.isPresenceTest) return undefined;
   const qualifier = qualifiedName(expr.operand);
   return qualifier === undefined ? undefined : `${qualifier}.${expr.field}`;
 }

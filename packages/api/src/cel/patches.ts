@@ -37,10 +37,10 @@ export const patchLibrary: Library = [
  * `spec` must have the type `Object.spec`. Lists and maps add nothing to the path, and the value of a JSON
  * patch can have any type.
  */
-export function misplacedTypes(value: Value, fieldPath?: string): string[] {
+export function findTypeNameErrors(value: Value, fieldPath?: string): string[] {
   if (isList(value)) {
     visit(value.length);
-    return value.flatMap((item) => misplacedTypes(item, fieldPath));
+    return value.flatMap((item) => findTypeNameErrors(item, fieldPath));
   }
   if (!(value instanceof EntryMap)) return [];
   visit(value.size);
@@ -48,7 +48,7 @@ export function misplacedTypes(value: Value, fieldPath?: string): string[] {
   const isPatch = value.typeName === jsonPatchType.name;
   const expectedName = fieldPath ?? value.typeName;
   const nestedProblems = [...value.keys()].flatMap((key) =>
-    misplacedTypes(
+    findTypeNameErrors(
       value.get(key) ?? null,
       isMap ? fieldPath : isPatch ? undefined : `${expectedName}.${String(key)}`,
     ),

@@ -25,7 +25,7 @@ export interface Select {
   readonly operand: Expr;
   readonly field: string;
   /** Whether this only tests if the field is present: `has(operand.field)`. */
-  readonly isTest: boolean;
+  readonly isPresenceTest: boolean;
 }
 
 export interface Call {
@@ -94,9 +94,9 @@ function formatProblem(source: string, { at, message }: Problem): string {
   const header = `ERROR: <input>:${linesUpToError.length}:${column + 1}: ${message}`;
   const line = (source.split('\n')[linesUpToError.length - 1] ?? '').replaceAll('\t', ' ');
   if (line.length > snippetLengthMax) return header;
-  const isWide = (letter: string) => (letter.codePointAt(0) ?? 0) > 127;
-  const letters = [...line];
-  const dots = letters.slice(0, column).map((letter) => (isWide(letter) ? '\uff0e' : '.'));
-  const mark = isWide(letters[column] ?? '') ? '\uff3e' : '^';
-  return `${header}\n | ${line}\n | ${dots.join('')}${mark}`;
+  const isWide = (character: string) => (character.codePointAt(0) ?? 0) > 127;
+  const characters = [...line];
+  const dots = characters.slice(0, column).map((character) => (isWide(character) ? '\uff0e' : '.'));
+  const caret = isWide(characters[column] ?? '') ? '\uff3e' : '^';
+  return `${header}\n | ${line}\n | ${dots.join('')}${caret}`;
 }

@@ -45,8 +45,8 @@ export interface Field {
   readonly isAlias?: boolean;
 }
 
-const none: readonly Type[] = [];
-const plain = (kind: Kind): Type => ({ kind, name: '', params: none });
+const noParams: readonly Type[] = [];
+const plain = (kind: Kind): Type => ({ kind, name: '', params: noParams });
 
 export const types = {
   dyn: plain('dyn'),
@@ -65,13 +65,13 @@ export const types = {
 export const listOf = (item: Type): Type => ({ kind: 'list', name: '', params: [item] });
 export const mapOf = (key: Type, value: Type): Type => ({ kind: 'map', name: '', params: [key, value] });
 export const typeOf = (type: Type): Type => ({ kind: 'type', name: '', params: [type] });
-export const opaque = (name: string, ...params: Type[]): Type => ({ kind: 'opaque', name, params });
-export const param = (name: string): Type => ({ kind: 'param', name, params: none });
-export const optionalOf = (type: Type): Type => opaque('optional_type', type);
+export const opaqueType = (name: string, ...params: Type[]): Type => ({ kind: 'opaque', name, params });
+export const param = (name: string): Type => ({ kind: 'param', name, params: noParams });
+export const optionalOf = (type: Type): Type => opaqueType('optional_type', type);
 export const structOf = (name: string, fields: ReadonlyMap<string, Field>): Type => ({
   kind: 'struct',
   name,
-  params: none,
+  params: noParams,
   fields,
 });
 
@@ -92,7 +92,7 @@ export function parseType(text: string): Type {
   if (name === 'optional') return optionalOf(params[0] ?? types.dyn);
   if (/^[A-Z]$/.test(name)) return param(name);
   const simple = Object.entries(types).find(([builtInName]) => builtInName === name);
-  return simple === undefined ? opaque(name, ...params) : simple[1];
+  return simple === undefined ? opaqueType(name, ...params) : simple[1];
 }
 
 /** Splits at the commas that are not within `<>`. */
@@ -100,13 +100,13 @@ export function splitTypes(text: string): string[] {
   const parts: string[] = [];
   let depth = 0;
   let part = '';
-  for (const letter of text) {
-    if (letter === '<') depth += 1;
-    if (letter === '>') depth -= 1;
-    if (letter === ',' && depth === 0) {
+  for (const character of text) {
+    if (character === '<') depth += 1;
+    if (character === '>') depth -= 1;
+    if (character === ',' && depth === 0) {
       parts.push(part.trim());
       part = '';
-    } else part += letter;
+    } else part += character;
   }
   return part.trim() === '' ? parts : [...parts, part.trim()];
 }

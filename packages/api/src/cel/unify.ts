@@ -1,8 +1,8 @@
-import { listOf, mapOf, opaque, sameType, type Type, typeOf, types } from './types.js';
+import { listOf, mapOf, opaqueType, sameType, type Type, typeOf, types } from './types.js';
 
 const wildcards = new Set(['dyn', 'error']);
 /** Kinds whose values may always be null. */
-const nullable = new Set(['opaque', 'struct', 'timestamp', 'duration']);
+const nullableKinds = new Set(['opaque', 'struct', 'timestamp', 'duration']);
 
 /**
  * The types that were found for type parameters while an expression is checked. The rules are those of
@@ -92,7 +92,7 @@ export class TypeBindings {
 }
 
 function isNullable(type: Type): boolean {
-  return type.kind === 'null' || type.isNullable === true || nullable.has(type.kind);
+  return type.kind === 'null' || type.isNullable === true || nullableKinds.has(type.kind);
 }
 
 /** Returns the more general one of two types that were found to be assignable. */
@@ -109,13 +109,13 @@ function isLessSpecific(a: Type, b: Type): boolean {
 }
 
 /** Replaces the type parameters of a declaration by new ones. */
-export function instantiate(type: Type, replacements: Map<string, Type>, mapping: TypeBindings): Type {
+export function instantiate(type: Type, replacements: Map<string, Type>, bindings: TypeBindings): Type {
   if (type.kind === 'param') {
-    const boundType = replacements.get(type.name) ?? mapping.newTypeParameter();
+    const boundType = replacements.get(type.name) ?? bindings.newTypeParameter();
     replacements.set(type.name, boundType);
     return boundType;
   }
-  const params = type.params.map((param) => instantiate(param, replacements, mapping));
+  const params = type.params.map((param) => instantiate(param, replacements, bindings));
   const [firstParam = types.dyn, secondParam = types.dyn] = params;
   switch (type.kind) {
     case 'list':
@@ -125,7 +125,7 @@ export function instantiate(type: Type, replacements: Map<string, Type>, mapping
     case 'type':
       return typeOf(firstParam);
     case 'opaque':
-      return params.length === 0 ? type : opaque(type.name, ...params);
+      return params.length === 0 ? type : opaqueType(type.name, ...params);
     default:
       return type;
   }

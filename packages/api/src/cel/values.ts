@@ -72,7 +72,7 @@ export class EvaluationError extends Error {
   override readonly name = 'EvaluationError';
 }
 
-export const noOverload = () => new EvaluationError('no such overload');
+export const noOverloadError = () => new EvaluationError('no such overload');
 
 /** A map, or an object with known fields. */
 export abstract class MapValue {
@@ -86,7 +86,7 @@ export abstract class MapValue {
 type Key = string | bigint | boolean;
 
 /** Numbers of different types are the same key if they are equal. */
-function keyOf(value: Value): Key | undefined {
+function normalizeKey(value: Value): Key | undefined {
   if (typeof value === 'string' || typeof value === 'bigint' || typeof value === 'boolean') return value;
   if (value instanceof Uint) return value.value;
   return typeof value === 'number' && Number.isInteger(value) ? BigInt(value) : undefined;
@@ -107,7 +107,7 @@ export class EntryMap extends MapValue {
   }
 
   override get(key: Value): Value | undefined {
-    const normalizedKey = keyOf(key);
+    const normalizedKey = normalizeKey(key);
     return normalizedKey === undefined ? undefined : this.#entries.get(normalizedKey)?.[1];
   }
 
@@ -117,7 +117,7 @@ export class EntryMap extends MapValue {
 
   /** Call this only while building the map, because CEL values are immutable. */
   set(key: Value, value: Value): void {
-    const normalizedKey = keyOf(key);
+    const normalizedKey = normalizeKey(key);
     if (normalizedKey === undefined || typeof key === 'number')
       throw new EvaluationError(`unsupported key type: ${typeNameOf(key)}`);
     this.#entries.set(normalizedKey, [key, value]);
@@ -172,9 +172,9 @@ class JsonMap extends MapValue {
 export class LazyMap extends MapValue {
   readonly #factories: ReadonlyMap<string, () => Value>;
 
-  constructor(makers: ReadonlyMap<string, () => Value>) {
+  constructor(factories: ReadonlyMap<string, () => Value>) {
     super();
-    this.#factories = makers;
+    this.#factories = factories;
   }
 
   override get size(): number {
@@ -201,7 +201,7 @@ function identityOf(item: Value, keys: readonly string[]): string {
   visit(1);
   if (isList(item)) return `[${item.map((inner) => identityOf(inner, []))}]`;
   if (item instanceof JsonMap && keys.length > 0) return jsonText(keys.map((key) => item.property(key)));
-  if (!(item instanceof MapValue)) return jsonText(numberOf(item));
+  if (!(item instanceof MapValue)) return jsonText(unwrapUint(item));
   return `{${[...item.keys()].map((key) => identityOf([key, item.get(key) ?? null], [])).sort()}}`;
 }
 
@@ -279,7 +279,7 @@ export function isList(value: Value): value is readonly Value[] {
   return Array.isArray(value);
 }
 
-const numberOf = (value: Value) => (value instanceof Uint ? value.value : value);
+const unwrapUint = (value: Value) => (value instanceof Uint ? value.value : value);
 
 /**
  * Lists that contain the same list twice double in size at each level, so a short expression can build an
@@ -301,7 +301,7 @@ export function visit(count: number): void {
 
 /** Values of different types are unequal, except for numbers. */
 export function isEqual(a: Value, b: Value): boolean {
-  const [left, right] = [numberOf(a), numberOf(b)];
+  const [left, right] = [unwrapUint(a), unwrapUint(b)];
   if (typeof left === 'bigint' || typeof left === 'number')
     // biome-ignore lint/suspicious/noDoubleEquals: an int and a double are equal if their numbers are.
     return (typeof right === 'bigint' || typeof right === 'number') && left == right;
@@ -339,7 +339,7 @@ function isEqualMap(a: MapValue, b: MapValue): boolean {
 
 /** The number of characters, bytes or elements. Other values have the size 1. */
 export function sizeOf(value: Value): number {
-  if (typeof value === 'string') return lengthOf(value);
+  if (typeof value === 'string') return countCodePoints(value);
   if (value instanceof Uint8Array) return value.length;
   if (value instanceof MapValue) return value.size;
   if (value instanceof Optional && value.value !== undefined) return sizeOf(value.value);
@@ -347,7 +347,7 @@ export function sizeOf(value: Value): number {
 }
 
 /** Counts code points. */
-export function lengthOf(text: string): number {
+export function countCodePoints(text: string): number {
   // Surrogate pairs are rare, so this avoids an array of all characters.
   const pairs = text.match(/[\ud800-\udbff][\udc00-\udfff]/g);
   return text.length - (pairs?.length ?? 0);
@@ -364,7 +364,7 @@ export function parseDuration(text: string): Duration {
   return new Duration(nanos);
 }
 
-const longUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [
+const durationUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [
   [/^(ns|nano.*)$/, 1n],
   [/^(us|\u00b5s|micro.*)$/, 1_000n],
   [/^(ms|milli.*)$/, 1_000_000n],
@@ -378,11 +378,11 @@ const longUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [
 /** Strings with the OpenAPI format `duration` may also be written like `3 days`. */
 function parseLongDuration(text: string): Duration {
   const parts = [...text.matchAll(/(?<!\d)(\d+)\s*([A-Za-z\u00b5]+)/g)].map(([, count = '0', unit = '']) => {
-    const unitEntry = longUnits.find(([pattern]) => pattern.test(unit.toLowerCase()));
+    const unitEntry = durationUnits.find(([pattern]) => pattern.test(unit.toLowerCase()));
     return unitEntry === undefined ? undefined : BigInt(count) * unitEntry[1];
   });
-  const isLong = parts.length > 0 && /^[\d\sA-Za-z\u00b5]+$/.test(text) && !parts.includes(undefined);
-  return isLong ? durationOf(parts.reduce<bigint>((a, b) => a + (b ?? 0n), 0n)) : parseDuration(text);
+  const isLongFormat = parts.length > 0 && /^[\d\sA-Za-z\u00b5]+$/.test(text) && !parts.includes(undefined);
+  return isLongFormat ? durationOf(parts.reduce<bigint>((a, b) => a + (b ?? 0n), 0n)) : parseDuration(text);
 }
 
 export function durationOf(nanos: bigint): Duration {

@@ -32,20 +32,20 @@ export function goDifference(old: unknown, current: unknown): string {
 }
 
 function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLines: readonly string[]): string {
-  const marked = (mark: string, lines: readonly string[]) => lines.map((line) => `${mark}${line}\n`).join('');
+  const prefixLines = (prefix: string, lines: readonly string[]) => lines.map((line) => `${prefix}${line}\n`).join('');
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
-  const [lead, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
-  const range = (from: number, to: number) => `${from - lead + 1},${to - from + lead + trail}`;
+  const [leadingCount, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
+  const range = (from: number, to: number) => `${from - leadingCount + 1},${to - from + leadingCount + trail}`;
   let text = `@@ -${range(oldFrom, oldTo)} +${range(newFrom, newTo)} @@\n`;
-  let at = oldFrom - lead;
+  let at = oldFrom - leadingCount;
   for (const change of changes) {
-    text += marked(' ', oldLines.slice(at, change.oldFrom));
-    text += marked('-', oldLines.slice(change.oldFrom, change.oldTo));
-    text += marked('+', newLines.slice(change.newFrom, change.newTo));
+    text += prefixLines(' ', oldLines.slice(at, change.oldFrom));
+    text += prefixLines('-', oldLines.slice(change.oldFrom, change.oldTo));
+    text += prefixLines('+', newLines.slice(change.newFrom, change.newTo));
     at = change.oldTo;
   }
-  return text + marked(' ', oldLines.slice(at, at + trail));
+  return text + prefixLines(' ', oldLines.slice(at, at + trail));
 }
 
 function changedSpans(oldLines: readonly string[], newLines: readonly string[]): Span[] {
@@ -57,7 +57,7 @@ function changedSpans(oldLines: readonly string[], newLines: readonly string[]):
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
     const isAffordable = comparisons + cost <= comparisonsMax;
     if (isAffordable) comparisons += cost;
-    const commonBlock = (isAffordable ? longestBlock : outerBlock)(oldLines, newLines, span);
+    const commonBlock = (isAffordable ? longestCommonBlock : commonPrefixOrSuffix)(oldLines, newLines, span);
     if (commonBlock === undefined) changes.push(span);
     else
       pending.push(
@@ -69,7 +69,7 @@ function changedSpans(oldLines: readonly string[], newLines: readonly string[]):
 }
 
 /** Returns the longest block of common lines, or the first such block if there is a tie. */
-function longestBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
+function longestCommonBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
   let [bestBlock, bestLength]: [Span | undefined, number] = [undefined, 0];
   // The lengths of the blocks that end in the previous line, by their diagonal.
   const lengths = new Int32Array(span.oldTo - span.oldFrom + span.newTo - span.newFrom);
@@ -86,7 +86,7 @@ function longestBlock(oldLines: readonly string[], newLines: readonly string[], 
 }
 
 /** Returns the common lines at the start or else at the end, which takes linear time. */
-function outerBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
+function commonPrefixOrSuffix(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
   const { oldFrom, oldTo, newFrom, newTo } = span;
   const lengthMax = Math.min(oldTo - oldFrom, newTo - newFrom);
   let length = 0;

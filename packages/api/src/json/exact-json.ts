@@ -8,7 +8,7 @@ const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
  * Prefix of the strings that temporarily replace bigints. A real string that starts with this character is
  * escaped by doubling it.
  */
-const mark = '\u0001';
+const bigintMarker = '\u0001';
 const escapedMarker = '"\\u0001';
 
 /** Integers with fewer digits are always exact. */
@@ -38,14 +38,14 @@ export function parseExact(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (!hasLongNumber(text)) return value;
   let hasBigint = false;
-  const marked = text.replace(tokens, (token) => {
+  const markedJson = text.replace(tokens, (token) => {
     if (token.startsWith('"')) return token.startsWith(escapedMarker) ? escapedMarker + token.slice(1) : token;
     const integer = parseExactNumber(token);
     if (typeof integer !== 'bigint') return token;
     hasBigint = true;
     return `${escapedMarker}${token}"`;
   });
-  return hasBigint ? restoreBigints(JSON.parse(marked)) : value;
+  return hasBigint ? restoreBigints(JSON.parse(markedJson)) : value;
 }
 
 /** Returns a bigint if the text is an int64 that no number holds exactly, else a number. */
@@ -58,14 +58,14 @@ export function parseExactNumber(text: string): number | bigint {
 
 function restoreBigints(value: unknown): unknown {
   if (typeof value === 'string') {
-    if (!value.startsWith(mark)) return value;
-    return value.startsWith(mark, 1) ? value.slice(1) : BigInt(value.slice(1));
+    if (!value.startsWith(bigintMarker)) return value;
+    return value.startsWith(bigintMarker, 1) ? value.slice(1) : BigInt(value.slice(1));
   }
   if (Array.isArray(value)) return value.map(restoreBigints);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value);
   return Object.fromEntries(
-    entries.map(([key, item]) => [key.startsWith(mark) ? key.slice(1) : key, restoreBigints(item)]),
+    entries.map(([key, item]) => [key.startsWith(bigintMarker) ? key.slice(1) : key, restoreBigints(item)]),
   );
 }
 
@@ -77,16 +77,16 @@ export function jsonText(value: unknown, indent?: number): string {
     // JSON.stringify throws a TypeError for bigints, which the slower path below handles.
     if (!(error instanceof TypeError)) throw error;
   }
-  const marked = JSON.stringify(
+  const markedJson = JSON.stringify(
     value,
     (_key, item: unknown) => {
-      if (typeof item === 'bigint') return mark + item;
-      return typeof item === 'string' && item.startsWith(mark) ? mark + item : item;
+      if (typeof item === 'bigint') return bigintMarker + item;
+      return typeof item === 'string' && item.startsWith(bigintMarker) ? bigintMarker + item : item;
     },
     indent,
   );
-  return marked.replace(tokens, (token, at: number) => {
-    const isKey = marked.charAt(at + token.length) === ':';
+  return markedJson.replace(tokens, (token, at: number) => {
+    const isKey = markedJson.charAt(at + token.length) === ':';
     if (isKey || !token.startsWith(escapedMarker)) return token;
     const afterMarker = token.slice(escapedMarker.length);
     return afterMarker.startsWith('\\u0001') ? `"${afterMarker}` : afterMarker.slice(0, -1);

@@ -3,7 +3,7 @@
  * contrast, a string that results from slicing or concatenation is compared character by character in every
  * look-up.
  */
-export function interned(name: string): string {
+export function internString(name: string): string {
   const holder: Record<string, boolean> = Object.create(null);
   holder[name] = true;
   return Object.keys(holder)[0] ?? name;

@@ -26,7 +26,7 @@ export function fail(message: string): never {
 
 const templateLengthMax = 65_536;
 const namePattern = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
-const letter = String.raw`[\p{L}\p{Nd}_]`;
+const letterPattern = String.raw`[\p{L}\p{Nd}_]`;
 const quoted = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
 const sticky = (source: string) => new RegExp(source, 'uy');
 const fieldStep = (text: string): Step =>
@@ -44,7 +44,7 @@ const kubernetesRules: readonly Rule[] = [
   [/\[/y, () => fail('unterminated array')],
   [/\.\.[ $@]*\.\./y, () => fail('invalid multiple recursive descent')],
   [
-    sticky(String.raw`\.\.(${letter}${namePattern})?`),
+    sticky(String.raw`\.\.(${letterPattern}${namePattern})?`),
     (text) => [{ is: 'descendants' }, ...(text ? [fieldStep(text)] : [])],
   ],
   [sticky(String.raw`\.(${namePattern})`), (text) => [fieldStep(text)]],
@@ -52,7 +52,7 @@ const kubernetesRules: readonly Rule[] = [
   [/["']/y, () => fail('unterminated quoted string')],
   [/([-+\d][\d.]*)/y, parseNumber],
   [
-    sticky(`(${letter}${namePattern})`),
+    sticky(`(${letterPattern}${namePattern})`),
     (word) => [
       /^(true|false)$/.test(word) ? { is: 'constant', value: word === 'true' } : { is: 'word', name: word },
     ],
@@ -91,13 +91,13 @@ export function parseTemplate(text: string, isForgiving: boolean): Path[] {
 function pathAt(text: string, start: number, rules: readonly Rule[]): { path: Path; end: number } {
   const path: Step[] = [];
   let end = start;
-  const matchOf = (pattern: RegExp) => {
+  const matchAtCursor = (pattern: RegExp) => {
     pattern.lastIndex = end;
     return pattern.exec(text);
   };
   while (text[end] !== '}') {
-    const [pattern, toSteps] = rules.find(([candidate]) => matchOf(candidate)) ?? unexpected(text[end]);
-    const [whole = '', capturedText = ''] = matchOf(pattern) ?? [];
+    const [pattern, toSteps] = rules.find(([candidate]) => matchAtCursor(candidate)) ?? unexpected(text[end]);
+    const [whole = '', capturedText = ''] = matchAtCursor(pattern) ?? [];
     end += whole.length;
     path.push(...toSteps(capturedText, rules));
   }
@@ -110,13 +110,13 @@ function unexpected(character = '\n'): never {
   fail(`unrecognized character in action: U+${code}${character < ' ' ? '' : ` '${character}'`}`);
 }
 
-const innerPath = (text: string, rules: readonly Rule[]) => pathAt(`${text}}`, 0, rules).path;
+const parseInnerPath = (text: string, rules: readonly Rule[]) => pathAt(`${text}}`, 0, rules).path;
 
 function subscript(text: string, rules: readonly Rule[]): Path {
   if (text.includes(','))
     return [{ is: 'union', paths: text.split(',').map((part) => subscript(part.trim(), rules)) }];
   // A quoted key is read like `.key`, so its dots need a backslash, too.
-  if (/^'[^']*'$/.test(text)) return innerPath(`.${text.slice(1, -1)}`, rules);
+  if (/^'[^']*'$/.test(text)) return parseInnerPath(`.${text.slice(1, -1)}`, rules);
   if (!/^(\*|-?\d*(:-?\d*){0,2})$/.test(text)) fail(`invalid array index ${text}`);
   const parts = text.replace('*', ':').split(':');
   if (parts.includes('-')) fail('array index - is not a number');
@@ -128,8 +128,8 @@ function parseFilter(text: string, rules: readonly Rule[]): Path {
   const [, left = text, operator = '', right = ''] = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(text) ?? [];
   const isBareText =
     rules === forgivingRules && Number.isNaN(Number(right)) && !/^(["'@]|true$|false$)/.test(right.trim());
-  const operand: Path = isBareText ? [{ is: 'constant', value: right.trim() }] : innerPath(right, rules);
-  return [{ is: 'filter', left: innerPath(left, rules), operator, right: operand }];
+  const operand: Path = isBareText ? [{ is: 'constant', value: right.trim() }] : parseInnerPath(right, rules);
+  return [{ is: 'filter', left: parseInnerPath(left, rules), operator, right: operand }];
 }
 
 function parseNumber(text: string): Path {

@@ -147,16 +147,16 @@ class Search {
       const [isPresent = true] = emptyOnError(() => [this.evaluatePath(left, [item]).length > 0]);
       return isPresent;
     }
-    const a = this.#operand(left, item);
-    const b = a && this.#operand(right, item);
+    const a = this.#evaluateOperand(left, item);
+    const b = a && this.#evaluateOperand(right, item);
     if (a === undefined || b === undefined) return false;
-    const signs = operators.get(operator) ?? fail(`unrecognized filter operator ${operator}`);
+    const signs = signsByOperator.get(operator) ?? fail(`unrecognized filter operator ${operator}`);
     const error = comparisonError(a.type, b.type, operator);
     if (error === undefined) return signs.includes(signOf(a.value, b.value));
     return this.#isForgiving ? operator === '!=' : fail(error);
   }
 
-  #operand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
+  #evaluateOperand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
     const [value, ...extraValues] = this.evaluatePath(path, [item]);
     if (extraValues.length > 0) fail('can only compare one element at a time');
     const lastStep = path.at(-1);
@@ -167,15 +167,15 @@ class Search {
 }
 
 /** For each comparison operator, the results of `signOf` that satisfy it. */
-const operators = new Map(
+const signsByOperator = new Map(
   Object.entries({ '<': [-1], '<=': [-1, 0], '==': [0], '!=': [-1, 1], '>=': [0, 1], '>': [1] }),
 );
 
 function comparisonError(a: string, b: string, operator: string): string | undefined {
-  const invalid = 'invalid type for comparison';
-  if (`${a}${b}`.includes('interface')) return invalid;
+  const invalidTypeMessage = 'invalid type for comparison';
+  if (`${a}${b}`.includes('interface')) return invalidTypeMessage;
   if (a !== b) return 'incompatible types for comparison';
-  return a === 'bool' && /[<>]/.test(operator) ? invalid : undefined;
+  return a === 'bool' && /[<>]/.test(operator) ? invalidTypeMessage : undefined;
 }
 
 function signOf(a: unknown, b: unknown): number {

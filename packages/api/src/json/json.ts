@@ -115,7 +115,7 @@ export function duplicateFields(text: string): string[] {
         ? ''
         : scope.seenKeys === undefined
           ? `${scope.path}[${scope.index}]`
-          : join(scope.path, scope.key);
+          : joinPath(scope.path, scope.key);
     switch (text[at]) {
       case '{':
         scopes.push({ seenKeys: new Set(), path: childPath(), index: 0, key: '' });
@@ -138,7 +138,7 @@ export function duplicateFields(text: string): string[] {
         if (scope?.seenKeys === undefined || !colonPattern.test(text)) break;
         const key: unknown = JSON.parse(raw);
         scope.key = String(key);
-        if (scope.seenKeys.has(scope.key)) duplicatePaths.push(join(scope.path, scope.key));
+        if (scope.seenKeys.has(scope.key)) duplicatePaths.push(joinPath(scope.path, scope.key));
         scope.seenKeys.add(scope.key);
         break;
       }
@@ -148,7 +148,7 @@ export function duplicateFields(text: string): string[] {
   return duplicatePaths;
 }
 
-function join(path: string, key: string): string {
+function joinPath(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`;
 }
 

@@ -24,8 +24,8 @@ export function goType(typeName: string): GoType {
 }
 
 function buildAndCacheType(typeName: string): GoType {
-  const marked = new Set(goFields[typeName]?.split(' '));
-  const fields = [...objectType(typeName).values()].map((field) => toGoField(field, marked));
+  const markedNames = new Set(goFields[typeName]?.split(' '));
+  const fields = [...objectType(typeName).values()].map((field) => toGoField(field, markedNames));
   const type = {
     fields: new Map(fields.map((field) => [field.name, field])),
     present: fields.filter((field) => field.unset === 'zero' || isRetainedWhenEmpty(field)),
@@ -42,13 +42,13 @@ export function isRetainedWhenEmpty({ unset, required, type }: GoField): boolean
 /** Structs whose zero value is written as null. */
 const nullScalars = ['time', 'microTime', 'any'];
 
-function toGoField(field: Field, marked: ReadonlySet<string>): GoField {
+function toGoField(field: Field, markedNames: ReadonlySet<string>): GoField {
   const { name, type } = field;
   const zero = type.is === 'scalar' && nullScalars.includes(type.scalar) ? 'null' : 'zero';
   // The generated table prefixes field names: `?` means null when unset, `+` means the zero value when unset,
   // and `-` means that a zero value is omitted.
-  const unset = marked.has(`?${name}`) ? 'null' : marked.has(`+${name}`) ? zero : undefined;
-  return { omitsZero: marked.has(`-${name}`), unset, inner: nestedTypeNameOf(type), ...field };
+  const unset = markedNames.has(`?${name}`) ? 'null' : markedNames.has(`+${name}`) ? zero : undefined;
+  return { omitsZero: markedNames.has(`-${name}`), unset, inner: nestedTypeNameOf(type), ...field };
 }
 
 function nestedTypeNameOf(type: FieldType): string | undefined {

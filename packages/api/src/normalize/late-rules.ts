@@ -3,7 +3,7 @@
 
 import type { KindInfo, KubeObject } from '../contract.js';
 import { defaultPullPolicy } from '../defaults.js';
-import { type FeatureName, featureOfField, featureWarning, hasFeature, isOn } from '../features.js';
+import { type FeatureName, featureOfField, featureWarning, hasFeature, isFeatureEnabled } from '../features.js';
 import type { ImageVolumeSource, PersistentVolumeClaim, PodSpec } from '../generated/types.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { shortType } from '../rules/index.js';
@@ -23,9 +23,9 @@ interface Rule {
 interface TypeRule extends Rule {
   readonly type: string;
   /** The rule applies only while this feature is enabled. */
-  readonly on?: FeatureName;
+  readonly ifEnabled?: FeatureName;
   /** The rule applies only while this feature is disabled. */
-  readonly off?: FeatureName;
+  readonly ifDisabled?: FeatureName;
 }
 
 function defaultRule(type: string, name: string, getDefault: (value: JsonObject) => unknown): TypeRule {
@@ -51,11 +51,11 @@ const typeRules: readonly TypeRule[] = [
     defaultPullPolicy(reference),
   ),
   {
-    on: 'MaxUnavailableStatefulSetDefault',
+    ifEnabled: 'MaxUnavailableStatefulSetDefault',
     ...defaultRule('apps.v1.RollingUpdateStatefulSetStrategy', 'maxUnavailable', () => 1),
   },
   {
-    off: 'ImageVolume',
+    ifDisabled: 'ImageVolume',
     type: 'core.v1.PodSpec',
     applies: ({ volumes }: Partial<PodSpec>) => volumes?.some(({ image }) => image) === true,
     apply: dropImageVolumes,
@@ -83,12 +83,12 @@ function rulesOfType(cluster: Versioned, typeName: string): Rule[] {
     const feature = featureOfField(typeName, field);
     if (feature === undefined) return [];
     const applies = (value: JsonObject) => value[field.name] !== undefined;
-    if (!isOn(cluster, feature)) return [{ applies, apply: (value) => delete value[field.name] }];
+    if (!isFeatureEnabled(cluster, feature)) return [{ applies, apply: (value) => delete value[field.name] }];
     const warning = featureWarning(cluster, feature, `the field ${field.name}`);
     return warning === undefined ? [] : [{ applies, warning }];
   });
-  const isActive = ({ type, on, off }: TypeRule) =>
-    type === shortType(typeName) && (!on || hasFeature(cluster, on)) && !(off && hasFeature(cluster, off));
+  const isActive = ({ type, ifEnabled, ifDisabled }: TypeRule) =>
+    type === shortType(typeName) && (!ifEnabled || hasFeature(cluster, ifEnabled)) && !(ifDisabled && hasFeature(cluster, ifDisabled));
   return [...fieldRules, ...typeRules.filter(isActive)];
 }
 

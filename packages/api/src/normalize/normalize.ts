@@ -19,7 +19,7 @@ export function normalize(typeName: string, object: JsonObject): void {
     const field = name === 'managedFields' ? undefined : fields.get(name);
     if (field === undefined) continue;
     if (isOmitted(field, value)) delete object[name];
-    else if (field.inner !== undefined) normalizeInside(field.type, value);
+    else if (field.inner !== undefined) normalizeNested(field.type, value);
   }
 }
 
@@ -27,7 +27,7 @@ export function normalize(typeName: string, object: JsonObject): void {
 export function normalizeObject(kind: KindInfo, object: KubeObject): void {
   const { name } = object.metadata;
   if (kind.custom === undefined) normalize(kind.schema, object);
-  else normalizeInside(metadataType, object.metadata);
+  else normalizeNested(metadataType, object.metadata);
   // Restores the name, which normalize() drops if it is empty, as with generateName before admission.
   object.metadata.name = name;
 }
@@ -36,12 +36,12 @@ const metadataType: FieldType = { is: 'object', name: 'io.k8s.apimachinery.pkg.a
 
 /** Whether two values of a built-in type are equal after normalization. Defaults are not applied. */
 export function sameStored(typeName: string, a: unknown, b: unknown): boolean {
-  const normalized = (value: unknown) => {
+  const normalizedCopy = (value: unknown) => {
     const copy = isObject(value) ? deepClone(value) : {};
     normalize(typeName, copy);
     return copy;
   };
-  return deepEqual(a, b) || deepEqual(normalized(a), normalized(b));
+  return deepEqual(a, b) || deepEqual(normalizedCopy(a), normalizedCopy(b));
 }
 
 /** Like sameStored(), for the statuses of a built-in kind. */
@@ -49,12 +49,12 @@ export function sameStatus(kind: KindInfo, a: unknown, b: unknown): boolean {
   return sameStored(goType(kind.schema).fields.get('status')?.inner ?? '', a, b);
 }
 
-function normalizeInside(type: FieldType, value: unknown): void {
+function normalizeNested(type: FieldType, value: unknown): void {
   if (type.is === 'object' && isObject(value)) normalize(type.name, value);
   else if (type.is === 'list' && Array.isArray(value))
-    for (const item of value) normalizeInside(type.of, item);
+    for (const item of value) normalizeNested(type.of, item);
   else if (type.is === 'map' && isObject(value))
-    for (const key in value) normalizeInside(type.of, value[key]);
+    for (const key in value) normalizeNested(type.of, value[key]);
 }
 
 function isOmitted(field: GoField, value: unknown): boolean {

@@ -22,25 +22,25 @@ const isBuiltIn = ({ custom }: KindInfo) => custom === undefined;
 
 /** The fields of a type that may be null, and the fields whose nested types have nullable fields. */
 interface Plan {
-  readonly nullable: readonly GoField[];
+  readonly nullableFields: readonly GoField[];
   readonly nestedFields: readonly { readonly name: string; readonly plan: Plan }[];
 }
 
-type Rewrite = (object: JsonObject, nullable: readonly GoField[]) => JsonObject;
+type Rewrite = (object: JsonObject, nullableFields: readonly GoField[]) => JsonObject;
 
 const plans = new Map<string, Plan>();
 
 function planOf(typeName: string): Plan {
   const cachedPlan = plans.get(typeName);
   if (cachedPlan !== undefined) return cachedPlan;
-  plans.set(typeName, { nullable: [], nestedFields: [] }); // Ends the recursion for types that contain themselves.
+  plans.set(typeName, { nullableFields: [], nestedFields: [] }); // Ends the recursion for types that contain themselves.
   const fields = [...goType(typeName).fields.values()];
   const nestedFields = fields
     .flatMap(({ name, inner, type }) =>
       inner === undefined || type.is === 'map' ? [] : [{ name, plan: planOf(inner) }],
     )
-    .filter(({ plan }) => plan.nullable.length + plan.nestedFields.length > 0);
-  const plan = { nullable: fields.filter(({ unset }) => unset === 'null'), nestedFields };
+    .filter(({ plan }) => plan.nullableFields.length + plan.nestedFields.length > 0);
+  const plan = { nullableFields: fields.filter(({ unset }) => unset === 'null'), nestedFields };
   plans.set(typeName, plan);
   return plan;
 }
@@ -57,7 +57,7 @@ function rewrite(plan: Plan, value: unknown, rewriteObject: Rewrite): unknown {
     return items;
   }
   if (!isObject(value)) return value;
-  let result = plan.nullable.length === 0 ? value : rewriteObject(value, plan.nullable);
+  let result = plan.nullableFields.length === 0 ? value : rewriteObject(value, plan.nullableFields);
   for (const { name, plan: nestedPlan } of plan.nestedFields) {
     const oldValue = result[name];
     const newValue = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, rewriteObject);
@@ -68,9 +68,9 @@ function rewrite(plan: Plan, value: unknown, rewriteObject: Rewrite): unknown {
   return result;
 }
 
-const addNulls: Rewrite = (object, nullable) => {
+const addNulls: Rewrite = (object, nullableFields) => {
   let result = object;
-  for (const { name, type } of nullable) {
+  for (const { name, type } of nullableFields) {
     const value = object[name];
     if (value !== undefined && !(type.is === 'list' && Array.isArray(value) && value.length === 0)) continue;
     if (result === object) result = Object.assign({}, object);
@@ -79,10 +79,10 @@ const addNulls: Rewrite = (object, nullable) => {
   return result;
 };
 
-const removeNulls: Rewrite = (object, nullable) => {
-  if (!nullable.some(({ name }) => object[name] === null)) return object;
+const removeNulls: Rewrite = (object, nullableFields) => {
+  if (!nullableFields.some(({ name }) => object[name] === null)) return object;
   const result: JsonObject = {};
   for (const name in object) if (object[name] !== null) result[name] = object[name];
-  for (const field of nullable) if (isRetainedWhenEmpty(field)) result[field.name] ??= [];
+  for (const field of nullableFields) if (isRetainedWhenEmpty(field)) result[field.name] ??= [];
   return result;
 };

@@ -2,7 +2,7 @@ import { isObject, type JsonObject, setField } from '../json/json.js';
 import type { FieldType } from '../schema.js';
 import { goType, isZero } from './go-type.js';
 
-const none: ReadonlySet<string> = new Set();
+const noFields: ReadonlySet<string> = new Set();
 const skippedAtRoot: ReadonlySet<string> = new Set(['metadata', 'status']);
 
 /**
@@ -14,7 +14,7 @@ export function withoutZeros<T extends JsonObject>(typeName: string, object: T):
   return strip(typeName, object, skippedAtRoot) as T;
 }
 
-function strip(typeName: string, object: JsonObject, skipped = none): JsonObject {
+function strip(typeName: string, object: JsonObject, skipped = noFields): JsonObject {
   const types = goType(typeName).fields;
   let result = object;
   for (const name in object) {

@@ -35,11 +35,11 @@ function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown
   if (Array.isArray(value)) {
     const isMerged = field?.listType === 'map' || field?.listType === 'set';
     const itemType = type.is === 'list' ? type.of : untyped;
-    const nested = value.flatMap((item, at) => atomicPathsIn(itemType, undefined, item, `${path}[${at}]`));
-    return isMerged ? nested : [path, ...nested];
+    const nestedPaths = value.flatMap((item, at) => atomicPathsIn(itemType, undefined, item, `${path}[${at}]`));
+    return isMerged ? nestedPaths : [path, ...nestedPaths];
   }
   if (!isObject(value)) return [];
-  const isItem = field === undefined && isAtomicItem(type);
+  const isAtomicElement = field === undefined && isAtomicItem(type);
   const fields = type.is === 'object' ? objectType(type.name) : undefined;
   const nested = Object.entries(value).flatMap(([name, item]) => {
     const childField = fields?.get(name);
@@ -50,5 +50,5 @@ function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown
       `${path}.${name}`,
     );
   });
-  return isItem || field?.listType === 'atomic' ? [path, ...nested] : nested;
+  return isAtomicElement || field?.listType === 'atomic' ? [path, ...nested] : nested;
 }

@@ -31,7 +31,7 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
   const comparison = new Comparison();
   comparison.compareValue('f:metadata', { is: 'object', name: metadataType }, undefined, {
     was: metadataOf(before),
-    is: metadataOf(after),
+    newValue: metadataOf(after),
   });
   comparison.compareFields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
   return comparison;
@@ -47,7 +47,7 @@ export function isEmptyContainer(value: unknown): boolean {
 
 interface BeforeAndAfter {
   readonly was: unknown;
-  readonly is: unknown;
+  readonly newValue: unknown;
 }
 
 /** The changes below one object, map or list. */
@@ -58,55 +58,55 @@ class Comparison implements Changes {
   compareFields(type: FieldType, before: JsonObject, after: JsonObject): void {
     const fields = type.is === 'object' ? elementsOf(type.name) : undefined;
     const defaultType = type.is === 'map' ? type.of : deducedType;
-    const compare = (name: string, was: unknown, is: unknown) => {
-      if (was === is) return;
+    const compare = (name: string, was: unknown, newValue: unknown) => {
+      if (was === newValue) return;
       const declaredField = fields?.get(name);
-      this.compareValue(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { was, is });
+      this.compareValue(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { was, newValue });
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
   }
 
-  compareValue(element: string, type: FieldType, field: Field | undefined, { was, is }: BeforeAndAfter): void {
-    if (was === undefined || is === undefined) {
+  compareValue(element: string, type: FieldType, field: Field | undefined, { was, newValue }: BeforeAndAfter): void {
+    if (was === undefined || newValue === undefined) {
       const set = was === undefined ? this.changed : this.removed;
-      set[element] = fieldSetOf(type, field, was === undefined ? is : was, 'all') ?? emptySet;
+      set[element] = fieldSetOf(type, field, was === undefined ? newValue : was, 'all') ?? emptySet;
       return;
     }
-    if (deepEqual(was, is)) return;
+    if (deepEqual(was, newValue)) return;
     const wasLeaf = isLeaf(type, field, was);
-    const becomesLeaf = isLeaf(type, field, is);
-    if ((wasLeaf && becomesLeaf) || (isEmptyContainer(was) && isEmptyContainer(is))) {
+    const becomesLeaf = isLeaf(type, field, newValue);
+    if ((wasLeaf && becomesLeaf) || (isEmptyContainer(was) && isEmptyContainer(newValue))) {
       this.changed[element] = emptySet;
       return;
     }
     const nestedChanges = new Comparison();
-    if (type.is === 'list' && field !== undefined) nestedChanges.#items(type.of, field, { was, is });
-    else nestedChanges.compareFields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
+    if (type.is === 'list' && field !== undefined) nestedChanges.#compareItems(type.of, field, { was, newValue });
+    else nestedChanges.compareFields(type, isObject(was) ? was : {}, isObject(newValue) ? newValue : {});
     // A value without a schema may change between a map and a scalar. Null counts as an empty container.
-    if (wasLeaf !== becomesLeaf && was !== null && is !== null)
+    if (wasLeaf !== becomesLeaf && was !== null && newValue !== null)
       this.changed[element] = isEmpty(nestedChanges.changed) ? emptySet : { [self]: emptySet, ...nestedChanges.changed };
     else if (!isEmpty(nestedChanges.changed)) this.changed[element] = nestedChanges.changed;
     if (!isEmpty(nestedChanges.removed)) this.removed[element] = nestedChanges.removed;
   }
 
-  #items(itemType: FieldType, field: Field, lists: BeforeAndAfter): void {
+  #compareItems(itemType: FieldType, field: Field, lists: BeforeAndAfter): void {
     const was = itemsByElement(field, lists.was);
-    const is = itemsByElement(field, lists.is);
+    const newValue = itemsByElement(field, lists.newValue);
     const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : itemType;
     const whole = (items: readonly unknown[]) =>
       (items.length > 1 ? undefined : fieldSetOf(type, undefined, items[0], 'all')) ?? emptySet;
-    for (const [element, items] of is) {
+    for (const [element, items] of newValue) {
       const oldItems = was.get(element) ?? [];
       if (items.length === 1 && oldItems.length <= 1)
-        this.compareValue(element, type, undefined, { was: oldItems[0], is: items[0] });
+        this.compareValue(element, type, undefined, { was: oldItems[0], newValue: items[0] });
       // Items with the same key are owned together, and replaced together.
       else if (!deepEqual(oldItems, items)) {
         this.changed[element] = whole(items);
         if (oldItems.length === 1) this.removed[element] = whole(oldItems);
       }
     }
-    for (const [element, items] of was) if (!is.has(element)) this.removed[element] = whole(items);
+    for (const [element, items] of was) if (!newValue.has(element)) this.removed[element] = whole(items);
   }
 }
 

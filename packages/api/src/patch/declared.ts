@@ -2,13 +2,13 @@
 
 import type { ApiError, KindInfo, KubeObject } from '../contract.js';
 import { decodeObject } from '../decode.js';
-import { knowsField } from '../features.js';
+import { versionHasField } from '../features.js';
 import { isKubeObject, isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { apiError } from '../status-errors.js';
 import type { Versioned } from '../version.js';
 import { itemKey, pathText } from './field-set.js';
-import { mistypedValues } from './mistyped.js';
+import { typeMismatchMessages } from './mistyped.js';
 
 /**
  * Describes the fields of an apply that the kind does not declare, like structured-merge-diff. Returns
@@ -37,7 +37,7 @@ export function decodeIntent(
 ): ReturnType<typeof decodeObject> {
   const checkTypes = () => {
     if (!isKubeObject(intent) || intent.kind !== kind.kind) return;
-    const messages = mistypedValues(kind.schema, intent);
+    const messages = typeMismatchMessages(kind.schema, intent);
     if (messages.length > 0) throw untypedIntentError(kind, intent, joinErrors(messages));
   };
   // Decoding only notices wrong types in built-in kinds.
@@ -62,7 +62,7 @@ function undeclaredFields(typeName: string, object: JsonObject, path: string, cl
   return Object.entries(object).flatMap(([name, value]) => {
     const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
-    if (field === undefined || (cluster && !knowsField(cluster, typeName, field))) return [fieldPath];
+    if (field === undefined || (cluster && !versionHasField(cluster, typeName, field))) return [fieldPath];
     return undeclaredFieldsIn(field.type, field, value, fieldPath, cluster);
   });
 }
@@ -89,7 +89,7 @@ function undeclaredFieldsIn(
 
 const untypedIntentText = 'failed to create typed patch object';
 
-export function isUntypedIntent(error: ApiError): boolean {
+export function isIntentSchemaError(error: ApiError): boolean {
   return error.message.startsWith(untypedIntentText);
 }
 

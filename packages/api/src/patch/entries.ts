@@ -92,15 +92,15 @@ function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
   const updates = entries
     .filter((entry) => entry.operation === 'Update')
     .sort((a, b) => (`${a.time} ${a.manager}` < `${b.time} ${b.manager}` ? -1 : 1));
-  const oldest = new Map<string, Entry>();
-  while (oldest.size + updates.length > updateEntriesMax) {
+  const oldestByVersion = new Map<string, Entry>();
+  while (oldestByVersion.size + updates.length > updateEntriesMax) {
     const entry = updates.shift();
     if (entry === undefined) break;
-    const older = oldest.get(entry.apiVersion);
-    const merged = older && { manager: ancientManager, subresource: '', ownedFields: union(older.ownedFields, entry.ownedFields) };
-    oldest.set(entry.apiVersion, { ...entry, ...merged });
+    const olderEntry = oldestByVersion.get(entry.apiVersion);
+    const mergedFields = olderEntry && { manager: ancientManager, subresource: '', ownedFields: union(olderEntry.ownedFields, entry.ownedFields) };
+    oldestByVersion.set(entry.apiVersion, { ...entry, ...mergedFields });
   }
-  return [...entries.filter((entry) => entry.operation !== 'Update'), ...oldest.values(), ...updates];
+  return [...entries.filter((entry) => entry.operation !== 'Update'), ...oldestByVersion.values(), ...updates];
 }
 
 /** Returns why managedFields cannot be read, or undefined if they can. */

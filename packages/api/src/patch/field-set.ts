@@ -1,5 +1,5 @@
 import { jsonText, parseExact } from '../json/exact-json.js';
-import { interned } from '../json/interned.js';
+import { internString } from '../json/interned.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
@@ -38,14 +38,14 @@ export const untrackedMetadata: ReadonlySet<string> = new Set([
  * themselves. `applied`, used for server-side apply, includes only their fields, entries and items, plus
  * empty maps, which would otherwise have no owner.
  */
-type Members = 'all' | 'applied';
+type PathSelection = 'all' | 'applied';
 
 /** Returns the paths that an object sets. */
-export function fieldsOf(typeName: string, object: JsonObject, members: Members = 'all'): FieldSet {
-  const set = addObjectFields(typeName, without(object, untracked), members, {});
+export function fieldsOf(typeName: string, object: JsonObject, selection: PathSelection = 'all'): FieldSet {
+  const set = addObjectFields(typeName, without(object, untracked), selection, {});
   const metadata = isObject(object.metadata) ? without(object.metadata, untrackedMetadata) : {};
-  const owned = addObjectFields(metadataType, metadata, members, {});
-  if (!isEmpty(owned)) set['f:metadata'] = owned;
+  const metadataFields = addObjectFields(metadataType, metadata, selection, {});
+  if (!isEmpty(metadataFields)) set['f:metadata'] = metadataFields;
   return set;
 }
 
@@ -68,7 +68,7 @@ export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
   const cachedElements = elementsByType.get(fields);
   if (cachedElements !== undefined) return cachedElements;
   const elements = new Map(
-    [...fields].map(([name, field]) => [name, { element: interned(`f:${name}`), field }]),
+    [...fields].map(([name, field]) => [name, { element: internString(`f:${name}`), field }]),
   );
   elementsByType.set(fields, elements);
   return elements;
@@ -78,7 +78,7 @@ export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
 function addObjectFields(
   typeName: string,
   object: JsonObject,
-  members: Members,
+  selection: PathSelection,
   set: Record<string, FieldSet>,
 ): Record<string, FieldSet> {
   const fields = elementsOf(typeName);
@@ -86,7 +86,7 @@ function addObjectFields(
     const value = object[name];
     if (value === undefined) continue;
     const declaredField = fields.get(name);
-    const childSet = fieldSetOf(declaredField?.field.type ?? deducedType, declaredField?.field, value, members);
+    const childSet = fieldSetOf(declaredField?.field.type ?? deducedType, declaredField?.field, value, selection);
     if (childSet !== undefined) set[declaredField?.element ?? `f:${name}`] = childSet;
   }
   return set;
@@ -107,10 +107,10 @@ export function fieldSetOf(
   type: FieldType,
   field: Field | undefined,
   value: unknown,
-  members: Members,
+  selection: PathSelection,
 ): FieldSet | undefined {
   if (isLeaf(type, field, value)) return emptySet;
-  const isMember = members === 'all' || field === undefined;
+  const isMember = selection === 'all' || field === undefined;
   const set: Record<string, FieldSet> = {};
   if (isMember) set[self] = emptySet;
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
@@ -119,11 +119,11 @@ export function fieldSetOf(
       const element = elementOf(field, item);
       // Items with the same key are owned together.
       set[element] =
-        set[element] !== undefined ? emptySet : (fieldSetOf(itemType, undefined, item, members) ?? emptySet);
+        set[element] !== undefined ? emptySet : (fieldSetOf(itemType, undefined, item, selection) ?? emptySet);
     }
   } else if (type.is === 'map' && isObject(value)) {
-    for (const key in value) set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], members) ?? emptySet;
-  } else if (type.is === 'object' && isObject(value)) addObjectFields(type.name, value, members, set);
+    for (const key in value) set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], selection) ?? emptySet;
+  } else if (type.is === 'object' && isObject(value)) addObjectFields(type.name, value, selection, set);
   if (hasChildren(set)) return set;
   return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;
 }
@@ -152,11 +152,11 @@ function keyDefault({ type }: Field, key: string): unknown {
 
 /** Returns the path element of an item: `k:{"containerPort":80,"protocol":"TCP"}`. */
 export function itemKey(field: Field, item: JsonObject): string {
-  const only = field.mapKeys.length === 1 ? field.mapKeys[0] : undefined;
-  const keyValue = only === undefined ? undefined : item[only];
+  const singleKey = field.mapKeys.length === 1 ? field.mapKeys[0] : undefined;
+  const keyValue = singleKey === undefined ? undefined : item[singleKey];
   // Fast path for the common case: a single string key, such as a name.
   if (typeof keyValue === 'string')
-    return `k:{${only === 'name' ? '"name"' : JSON.stringify(only)}:${JSON.stringify(keyValue)}}`;
+    return `k:{${singleKey === 'name' ? '"name"' : JSON.stringify(singleKey)}:${JSON.stringify(keyValue)}}`;
   const entries = [...field.mapKeys].sort().flatMap((key): [string, unknown][] => {
     const value = item[key] ?? keyDefault(field, key);
     return value === undefined ? [] : [[key, value]];
@@ -185,14 +185,14 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
     const existingSet = result[key];
     if (existingSet === undefined) result[key] = set;
     else {
-      const joined = union(existingSet, set);
+      const mergedSet = union(existingSet, set);
       result[key] =
-        !isEmpty(joined) &&
+        !isEmpty(mergedSet) &&
         key !== self &&
         (isMember(existingSet) || isMember(set)) &&
         (isEmpty(existingSet) || isEmpty(set))
-          ? { [self]: emptySet, ...joined }
-          : joined;
+          ? { [self]: emptySet, ...mergedSet }
+          : mergedSet;
     }
   }
   return result;

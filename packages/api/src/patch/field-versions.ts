@@ -24,7 +24,7 @@ interface ConversionContext {
 }
 
 /** Returns the kind in `apiVersion` if its field names may differ from those of `kind`, else undefined. */
-export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | undefined {
+export function kindInOtherVersion(kind: KindInfo, apiVersion: string): KindInfo | undefined {
   if (apiVersion === groupVersionOf(kind)) return undefined;
   if (kind.custom !== undefined) return kind.custom.version?.(apiVersion);
   const slashIndex = apiVersion.indexOf('/');
@@ -46,8 +46,8 @@ export function isKnownVersion(kind: KindInfo, apiVersion: string): boolean {
  * Whether an entry was written through the kind's API group. Events are served in two groups, and Kubernetes
  * drops the entries of the other group.
  */
-export function isOfGroup(kind: KindInfo, { apiVersion }: VersionedSet): boolean {
-  return (otherVersion(kind, apiVersion) ?? kind).group === kind.group;
+export function isInSameGroup(kind: KindInfo, { apiVersion }: VersionedSet): boolean {
+  return (kindInOtherVersion(kind, apiVersion) ?? kind).group === kind.group;
 }
 
 function convertObjects(
@@ -80,35 +80,35 @@ export function changesInVersion(
 }
 
 /**
- * Returns the fields of `merged` that an apply leaves without an owner. `previousApply` holds the fields of the
+ * Returns the fields of `mergedObject` that an apply leaves without an owner. `previousApply` holds the fields of the
  * manager's previous apply, and `owners` the fields of all managers. The function removes the previous fields
  * from the object, then converts the object to each manager's API version and restores the fields that are
  * still owned. (structured-merge-diff, Updater.prune)
  */
 export function abandonedFields(
   context: ConversionContext,
-  merged: KubeObject,
+  mergedObject: KubeObject,
   previousApply: VersionedSet,
   owners: readonly VersionedSet[],
 ): FieldSet {
   const { kind } = context;
-  const kindOf = ({ apiVersion }: VersionedSet) => otherVersion(kind, apiVersion) ?? kind;
-  const noOwners = { owned: emptySet, intentFields: emptySet };
+  const kindOf = ({ apiVersion }: VersionedSet) => kindInOtherVersion(kind, apiVersion) ?? kind;
+  const noOwners = { ownedByOthers: emptySet, intentFields: emptySet };
   let from = kindOf(previousApply);
-  const [inAppliedVersion = merged] = convertObjects(context, [merged], { from: kind, to: from });
+  const [inAppliedVersion = mergedObject] = convertObjects(context, [mergedObject], { from: kind, to: from });
   let remaining = deepClone(inAppliedVersion);
   removePaths(from.schema, remaining, previousApply.ownedFields, noOwners);
   const otherVersions = new Set([from, ...owners.map(kindOf)]);
   otherVersions.delete(kind);
   for (const to of [...otherVersions, kind]) {
-    const [whole = merged] = convertObjects(context, [merged], { from: kind, to });
+    const [whole = mergedObject] = convertObjects(context, [mergedObject], { from: kind, to });
     const [prunedObject = remaining] = convertObjects(context, [remaining], { from, to });
-    const owned = owners
+    const ownedFields = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
-    const retainedFields = union(fieldsOf(to.schema, prunedObject), owned);
+    const retainedFields = union(fieldsOf(to.schema, prunedObject), ownedFields);
     if (to === kind)
-      return removableIn(kindOf(previousApply), context, merged, difference(fieldsOf(to.schema, whole), retainedFields));
+      return removableIn(kindOf(previousApply), context, mergedObject, difference(fieldsOf(to.schema, whole), retainedFields));
     remaining = reducedTo(to, whole, retainedFields);
     from = to;
   }
@@ -122,13 +122,13 @@ export function abandonedFields(
 function removableIn(
   previous: KindInfo,
   context: ConversionContext,
-  merged: KubeObject,
+  mergedObject: KubeObject,
   candidates: FieldSet,
 ): FieldSet {
   const { kind } = context;
   if (previous === kind || isEmpty(candidates)) return candidates;
-  const pruned = reducedTo(kind, merged, difference(fieldsOf(kind.schema, merged), candidates));
-  const [whole = merged, prunedObject = pruned] = convertObjects(context, [merged, pruned], {
+  const pruned = reducedTo(kind, mergedObject, difference(fieldsOf(kind.schema, mergedObject), candidates));
+  const [whole = mergedObject, prunedObject = pruned] = convertObjects(context, [mergedObject, pruned], {
     from: kind,
     to: previous,
   });
@@ -140,7 +140,7 @@ function removableIn(
 function reducedTo({ schema }: KindInfo, object: KubeObject, retainedFields: FieldSet): KubeObject {
   const copy = deepClone(object);
   removePaths(schema, copy, difference(fieldsOf(schema, object), retainedFields), {
-    owned: retainedFields,
+    ownedByOthers: retainedFields,
     intentFields: emptySet,
   });
   return copy;

@@ -116,8 +116,8 @@ class Document {
       if (!deepEqual(path === '' ? this.root : read(locateTarget()), value))
         throw new NotApplicable(`testing value ${path} failed: test failed`);
     } else if (op !== 'replace') {
-      const moved = this.#source(op, from);
-      insert(locateTarget(), moved);
+      const sourceValue = this.#source(op, from);
+      insert(locateTarget(), sourceValue);
     } else if (path !== '') replace(locateTarget(), path, deepClone(value));
     else if (typeof value === 'object' && value !== null) this.root = deepClone(value);
   }
@@ -151,16 +151,16 @@ class Document {
   }
 }
 
-const integer = /^[-+]?\d+$/;
+const integerPattern = /^[-+]?\d+$/;
 
 function childAt(parent: unknown, key: string): unknown {
-  if (Array.isArray(parent)) return integer.test(key) ? parent.at(Number(key)) : undefined;
+  if (Array.isArray(parent)) return integerPattern.test(key) ? parent.at(Number(key)) : undefined;
   return isObject(parent) ? getField(parent, key) : undefined;
 }
 
 /** Parses the key as a list index below `count`. A negative index counts from the end. */
 function positionOf({ key, errorPrefix }: Location, count: number): number {
-  if (!integer.test(key)) throw new NotApplicable(`${errorPrefix}: strconv.Atoi: parsing "${key}": invalid syntax`);
+  if (!integerPattern.test(key)) throw new NotApplicable(`${errorPrefix}: strconv.Atoi: parsing "${key}": invalid syntax`);
   const index = Number(key);
   if (index >= -count && index < count) return (index + count) % count;
   throw new NotApplicable(`${errorPrefix}: Unable to access invalid index: ${index}: invalid index referenced`);

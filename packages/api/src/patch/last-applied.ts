@@ -15,15 +15,15 @@ const lastAppliedKey = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Limit for all annotations of an object. The annotation is omitted if it would be longer. */
 const annotationBytesMax = 256 * 1024;
 
-function lastApplied(object: KubeObject): string | undefined {
+function lastAppliedText(object: KubeObject): string | undefined {
   return object.metadata.annotations?.[lastAppliedKey];
 }
 
 /** Returns the fields whose live value is still the one in the annotation. */
-export function lastAppliedFields(schema: string, live: KubeObject): FieldSet {
-  const appliedObject = parseAnnotation(lastApplied(live));
+export function lastAppliedFields(schema: string, liveObject: KubeObject): FieldSet {
+  const appliedObject = parseAnnotation(lastAppliedText(liveObject));
   if (appliedObject === undefined) return {};
-  const { changed, removed } = compareObjects(schema, appliedObject, live);
+  const { changed, removed } = compareObjects(schema, appliedObject, liveObject);
   return difference(fieldsOf(schema, appliedObject, 'applied'), union(changed, removed));
 }
 
@@ -40,9 +40,9 @@ function parseAnnotation(text: string | undefined): Record<string, unknown> | un
 
 export function updateLastApplied(result: KubeObject, intent: KubeObject): void {
   const { annotations } = result.metadata;
-  if (annotations === undefined || lastApplied(result) === undefined) return;
+  if (annotations === undefined || lastAppliedText(result) === undefined) return;
   const { managedFields: _fields, annotations: intentAnnotations, ...metadata } = intent.metadata;
-  const { [lastAppliedKey]: _itself, ...otherAnnotations } = intentAnnotations ?? {};
+  const { [lastAppliedKey]: _lastApplied, ...otherAnnotations } = intentAnnotations ?? {};
   const retainedAnnotations = Object.keys(otherAnnotations).length === 0 ? undefined : otherAnnotations;
   const text = `${jsonText({ ...intent, metadata: { annotations: retainedAnnotations, ...metadata } })}\n`;
   if (text.length > annotationBytesMax) delete annotations[lastAppliedKey];

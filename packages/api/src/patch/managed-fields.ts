@@ -31,8 +31,8 @@ import {
   abandonedFields,
   type ConvertVersion,
   changesInVersion,
-  isOfGroup,
-  otherVersion,
+  isInSameGroup,
+  kindInOtherVersion,
 } from './field-versions.js';
 import { kubectlManager, lastAppliedFields, updateLastApplied } from './last-applied.js';
 import { mergeOrder } from './merge-order.js';
@@ -83,9 +83,9 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   }
   const touched = union(changed, removed);
   const otherEntries = entries
-    .filter((entry) => !isWritersEntry(entry, context, 'Update') && isOfGroup(kind, entry))
+    .filter((entry) => !isWritersEntry(entry, context, 'Update') && isInSameGroup(kind, entry))
     .map((entry) => {
-      const otherKind = otherVersion(kind, entry.apiVersion);
+      const otherKind = kindInOtherVersion(kind, entry.apiVersion);
       const inEntryVersion =
         otherKind === undefined ? undefined : changesInVersion(otherKind, context, before ?? after, after);
       return {
@@ -96,9 +96,9 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
         ),
       };
     });
-  const mine = entries.find((entry) => isWritersEntry(entry, context, 'Update'));
-  const ownedFields = union(difference(mine?.ownedFields ?? emptySet, removed), changed);
-  const time = mine !== undefined && isEmpty(changed) ? mine.time : timestamp(context.nowMs);
+  const writerEntry = entries.find((entry) => isWritersEntry(entry, context, 'Update'));
+  const ownedFields = union(difference(writerEntry?.ownedFields ?? emptySet, removed), changed);
+  const time = writerEntry !== undefined && isEmpty(changed) ? writerEntry.time : timestamp(context.nowMs);
   writeEntries(after, [...otherEntries, { time, ownedFields, ...entryIdentity(context, 'Update') }]);
 }
 
@@ -156,22 +156,22 @@ export function applyIntent(
       ? { apiVersion: intent.apiVersion, kind: intent.kind, metadata: { name: intent.metadata.name } }
       : live;
   const entries = live === undefined ? [] : entriesBeforeApply(context, live);
-  const mine = entries.find((entry) => isWritersEntry(entry, context, 'Apply'));
-  const otherEntries = entries.filter((entry) => entry !== mine);
-  const merged = toObject(
+  const writerEntry = entries.find((entry) => isWritersEntry(entry, context, 'Apply'));
+  const otherEntries = entries.filter((entry) => entry !== writerEntry);
+  const mergedObject = toObject(
     mergeIntent(kind.schema, deepClone(baseObject), restoreSentValues(intent, sent)),
     intent,
   );
   // Values are compared as sent: `cpu: 0.5` counts as a change from `500m`. A null also counts as a change,
   // and clears its field.
   const [before, result] =
-    sent === undefined ? [baseObject, merged] : [withNulls(kind, baseObject), decodeObject(kind, merged).object];
+    sent === undefined ? [baseObject, mergedObject] : [withNulls(kind, baseObject), decodeObject(kind, mergedObject).object];
   const changed =
     otherEntries.length === 0 && sent === undefined
       ? emptySet
-      : compareObjects(kind.schema, before, merged).changed;
+      : compareObjects(kind.schema, before, mergedObject).changed;
   const conflicts = otherEntries.map((entry) => {
-    const otherKind = otherVersion(kind, entry.apiVersion);
+    const otherKind = kindInOtherVersion(kind, entry.apiVersion);
     const inEntryVersion = otherKind === undefined ? changed : changesInVersion(otherKind, context, baseObject, result).changed;
     return { entry, set: intersection(entry.ownedFields, inEntryVersion) };
   });
@@ -184,17 +184,17 @@ export function applyIntent(
     );
   }
   const abandonedPaths =
-    mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others: otherEntries, wanted: intentFields });
+    writerEntry === undefined ? emptySet : removeAbandoned(context, result, { mine: writerEntry, others: otherEntries, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandonedPaths) ? emptySet : compareObjects(kind.schema, baseObject, result).removed;
   const remainingEntries = conflicts.map(({ entry, set }) => {
-    const otherKind = otherVersion(kind, entry.apiVersion);
+    const otherKind = kindInOtherVersion(kind, entry.apiVersion);
     const inEntryVersion = otherKind === undefined ? removed : changesInVersion(otherKind, context, baseObject, result).removed;
     return { ...entry, ownedFields: difference(entry.ownedFields, union(set, inEntryVersion)) };
   });
   const time =
     live !== undefined && isEmpty(changed) && sameContent(baseObject, result)
-      ? (mine?.time ?? '')
+      ? (writerEntry?.time ?? '')
       : timestamp(context.nowMs);
   const ownedFields = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');
   writeEntries(result, [...remainingEntries, { time, ownedFields, ...entryIdentity(context, 'Apply') }]);
@@ -204,27 +204,27 @@ export function applyIntent(
 /** Removes the fields that the applier no longer wants and nobody else owns, and returns them. */
 function removeAbandoned(
   context: WriteContext,
-  merged: KubeObject,
+  mergedObject: KubeObject,
   {
-    mine,
+    mine: writerEntry,
     others: otherEntries,
     wanted: intentFields,
   }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
 ): FieldSet {
   const { kind } = context;
-  const ownedBy = (entries: readonly Entry[]) => entries.reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
-  const hasMixedVersions = [mine, ...otherEntries].some(
-    ({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined,
+  const fieldsOwnedBy = (entries: readonly Entry[]) => entries.reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
+  const hasMixedVersions = [writerEntry, ...otherEntries].some(
+    ({ apiVersion }) => kindInOtherVersion(kind, apiVersion) !== undefined,
   );
   const abandonedPaths = hasMixedVersions
-    ? abandonedFields(context, merged, mine, [...otherEntries, { apiVersion: groupVersionOf(kind), ownedFields: intentFields }])
-    : otherEntries.reduce((rest, { ownedFields }) => difference(rest, ownedFields), difference(mine.ownedFields, intentFields));
+    ? abandonedFields(context, mergedObject, writerEntry, [...otherEntries, { apiVersion: groupVersionOf(kind), ownedFields: intentFields }])
+    : otherEntries.reduce((rest, { ownedFields }) => difference(rest, ownedFields), difference(writerEntry.ownedFields, intentFields));
   if (isEmpty(abandonedPaths)) return abandonedPaths;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
-  const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandonedPaths) : ownedBy(otherEntries);
-  const appliedByOthers = ownedBy(otherEntries.filter(({ operation }) => operation === 'Apply'));
-  removePaths(kind.schema, merged, abandonedPaths, {
-    owned,
+  const ownedByOthers = hasMixedVersions ? difference(fieldsOf(kind.schema, mergedObject), abandonedPaths) : fieldsOwnedBy(otherEntries);
+  const appliedByOthers = fieldsOwnedBy(otherEntries.filter(({ operation }) => operation === 'Apply'));
+  removePaths(kind.schema, mergedObject, abandonedPaths, {
+    ownedByOthers,
     intentFields,
     appliedByOthers,
     isCustom: kind.custom !== undefined,
@@ -240,8 +240,8 @@ function sameContent(a: KubeObject, b: KubeObject): boolean {
   return deepEqual(strip(a), strip(b));
 }
 
-function toObject(merged: unknown, intent: KubeObject): KubeObject {
-  const object = isObject(merged) ? merged : {};
+function toObject(mergedObject: unknown, intent: KubeObject): KubeObject {
+  const object = isObject(mergedObject) ? mergedObject : {};
   const metadata = isObject(object.metadata) ? object.metadata : {};
   return {
     ...object,
@@ -257,7 +257,7 @@ function toObject(merged: unknown, intent: KubeObject): KubeObject {
  */
 function entriesBeforeApply(context: WriteContext, live: KubeObject): Entry[] {
   const entries = readEntries(context.kind, live);
-  if (entries.length > 0) return entries.filter((entry) => isOfGroup(context.kind, entry));
+  if (entries.length > 0) return entries.filter((entry) => isInSameGroup(context.kind, entry));
   const { kind, subresource } = context;
   const { changed } = compareObjects(kind.schema, emptyObject(kind), live);
   // Leaves out what this request cannot change: the spec for the status subresource, and otherwise the
@@ -285,7 +285,7 @@ interface Conflict {
  */
 function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, conflict: Conflict): Conflict {
   const { entry, set } = conflict;
-  if (isEmpty(set) || kind.custom !== undefined || otherVersion(kind, entry.apiVersion) !== undefined)
+  if (isEmpty(set) || kind.custom !== undefined || kindInOtherVersion(kind, entry.apiVersion) !== undefined)
     return conflict;
   if (entry.operation === 'Update') return { entry, set: intersection(set, fieldsOf(kind.schema, live)) };
   return { entry, set: intersection(set, fieldsOf(kind.schema, intent, 'applied')) };
@@ -295,7 +295,7 @@ function throwConflicts(conflicts: readonly Conflict[]): void {
   const sortedConflicts = conflicts.toSorted((a, b) => (a.entry.manager < b.entry.manager ? -1 : 1));
   const causes = sortedConflicts.flatMap(({ entry, set }) =>
     memberPaths(set)
-      .sort(inWalkOrder)
+      .sort(comparePaths)
       .map(
         (path): Required<Pick<StatusCause, 'message' | 'field'>> => ({
           message: ownerText(entry),
@@ -315,7 +315,7 @@ function throwConflicts(conflicts: readonly Conflict[]): void {
 }
 
 /** At each level, Kubernetes lists leaves before the paths below their siblings. */
-function inWalkOrder(a: readonly string[], b: readonly string[]): number {
+function comparePaths(a: readonly string[], b: readonly string[]): number {
   const rank = (path: readonly string[]) =>
     path.map((element, at) => `${Number(at < path.length - 1)}${element}`).join('\0');
   return rank(a) < rank(b) ? -1 : 1;

@@ -14,24 +14,24 @@ export interface MergedItem {
  * the intent appear in the intent's order. Other items keep their position before the next item that both
  * lists contain. Live [a, b, c], intent [c, x, a] -> [b, c, x, a].
  */
-export function mergeOrder(live: readonly string[], intent: readonly string[]): MergedItem[] {
-  const intentKeys = new Set(intent);
-  const liveKeys = new Set(live);
-  const shared = intent.filter((key) => liveKeys.has(key));
+export function mergeOrder(liveOrder: readonly string[], intentOrder: readonly string[]): MergedItem[] {
+  const intentKeys = new Set(intentOrder);
+  const liveKeys = new Set(liveOrder);
+  const shared = intentOrder.filter((key) => liveKeys.has(key));
   const result: MergedItem[] = [];
-  let nextShared = shared.shift();
+  let nextSharedKey = shared.shift();
   let liveIndex = 0;
   let intentIndex = 0;
-  while (liveIndex < live.length || intentIndex < intent.length) {
-    const liveKey = live[liveIndex];
-    const intentKey = intent[intentIndex];
+  while (liveIndex < liveOrder.length || intentIndex < intentOrder.length) {
+    const liveKey = liveOrder[liveIndex];
+    const intentKey = intentOrder[intentIndex];
     if (liveKey !== undefined && !intentKeys.has(liveKey)) {
       result.push({ key: liveKey, from: 'live', index: liveIndex });
       liveIndex += 1;
     } else if (
       liveKey !== undefined &&
       liveKey !== intentKey &&
-      (intentKey === undefined || liveKey !== nextShared)
+      (intentKey === undefined || liveKey !== nextSharedKey)
     ) {
       // Both lists contain this item, but it belongs to another position in the intent's order.
       liveIndex += 1;
@@ -39,7 +39,7 @@ export function mergeOrder(live: readonly string[], intent: readonly string[]): 
       result.push({ key: intentKey, from: 'intent', index: intentIndex });
       intentIndex += 1;
       if (liveKey === intentKey) liveIndex += 1;
-      if (intentKey === nextShared) nextShared = shared.shift();
+      if (intentKey === nextSharedKey) nextSharedKey = shared.shift();
     }
   }
   return result;

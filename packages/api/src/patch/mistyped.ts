@@ -10,11 +10,11 @@ const reportedMax = 100;
  * Returns a message for each value with a wrong type in a server-side apply request. The wording matches
  * Kubernetes' structured-merge-diff library.
  */
-export function mistypedValues(typeName: string, intent: unknown): string[] {
-  return mistyped({ is: 'object', name: typeName }, undefined, intent, '').slice(0, reportedMax);
+export function typeMismatchMessages(typeName: string, intent: unknown): string[] {
+  return findTypeMismatches({ is: 'object', name: typeName }, undefined, intent, '').slice(0, reportedMax);
 }
 
-function mistyped(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
+function findTypeMismatches(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
   if (value === null || type === deducedType) return [];
   if (type.is === 'scalar') {
     const text = scalarMismatch(type.scalar, value);
@@ -24,7 +24,7 @@ function mistyped(type: FieldType, field: Field | undefined, value: unknown, pat
     if (!Array.isArray(value)) return [`${path}: expected list, got &{${goText(value)}}`];
     return value.flatMap((item, at) => {
       const isKeyed = field?.listType === 'map' && isObject(item);
-      return mistyped(
+      return findTypeMismatches(
         type.of,
         undefined,
         item,
@@ -34,9 +34,9 @@ function mistyped(type: FieldType, field: Field | undefined, value: unknown, pat
   }
   if (!isObject(value)) return [`${path}: expected map, got &{${goText(value)}}`];
   return Object.entries(value).flatMap(([name, item]) => {
-    if (type.is === 'map') return mistyped(type.of, undefined, item, `${path}.${name}`);
+    if (type.is === 'map') return findTypeMismatches(type.of, undefined, item, `${path}.${name}`);
     const childField = objectType(type.name).get(name);
-    return childField === undefined ? [] : mistyped(childField.type, childField, item, `${path}.${name}`);
+    return childField === undefined ? [] : findTypeMismatches(childField.type, childField, item, `${path}.${name}`);
   });
 }
 

@@ -6,7 +6,7 @@ import { type FieldSet, itemAt, type ItemCache, memberPaths, subtree, union } fr
 
 interface RemovalOptions {
   /** The fields that other managers own. */
-  readonly owned: FieldSet;
+  readonly ownedByOthers: FieldSet;
   /** The fields that the current apply sets. */
   readonly intentFields: FieldSet;
   /** The subset of `owned` that managers own through an apply, not an update. Defaults to the whole set. */
@@ -26,16 +26,16 @@ export function removePaths(
   typeName: string,
   object: JsonObject,
   abandonedFields: FieldSet,
-  { owned, intentFields, appliedByOthers = owned, isCustom = false }: RemovalOptions,
+  { ownedByOthers, intentFields, appliedByOthers = ownedByOthers, isCustom = false }: RemovalOptions,
 ): void {
   const root: FieldType = { is: 'object', name: typeName };
-  const retainedFields = union(owned, intentFields);
-  const isKept = (outer: readonly string[]) => subtree(retainedFields, outer) !== undefined;
-  const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isKept, isCustom };
+  const retainedFields = union(ownedByOthers, intentFields);
+  const isOwned = (containerPath: readonly string[]) => subtree(retainedFields, containerPath) !== undefined;
+  const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isOwned, isCustom };
   for (const path of memberPaths(abandonedFields).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(appliedByOthers, path) ?? subtree(intentFields, path)) !== undefined;
-    const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfOwnedItem(owned, path);
+    const shouldKeep = isOwned(path) ? isApplied || !isMapEntry(root, path) : isKeyOfOwnedItem(ownedByOthers, path);
     if (isItem || !shouldKeep) removePath(removal, object, path);
   }
 }
@@ -68,7 +68,7 @@ interface Removal {
   /** The number of members that are left in each container from which something was removed. */
   readonly sizes: Map<Container, number>;
   /** Returns true for containers in which a field manager owns a field. They stay, even if they are empty. */
-  readonly isKept: (outer: readonly string[]) => boolean;
+  readonly isOwned: (containerPath: readonly string[]) => boolean;
 }
 
 /**
@@ -77,7 +77,7 @@ interface Removal {
  * fields.
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
-  const { typeName, itemCache, sizes, isKept } = removal;
+  const { typeName, itemCache, sizes, isOwned } = removal;
   const permanentFields = removal.isCustom ? ['f:metadata'] : builtInStructs;
   const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
@@ -86,23 +86,23 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
   for (const [depth, element] of path.entries()) {
     if (element.startsWith('f:')) {
       const name = element.slice(2);
-      const inside = value;
-      if (!isObject(inside) || !Object.hasOwn(inside, name)) return;
-      steps.push({ inside, remove: () => void delete inside[name] });
+      const container = value;
+      if (!isObject(container) || !Object.hasOwn(container, name)) return;
+      steps.push({ inside: container, remove: () => void delete container[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
-      const outer = path.slice(0, depth + 1);
-      if (field !== undefined && !(depth === 0 && permanentFields.includes(element)) && !isKept(outer)) break;
+      const containerPath = path.slice(0, depth + 1);
+      if (field !== undefined && !(depth === 0 && permanentFields.includes(element)) && !isOwned(containerPath)) break;
       type = type.is === 'map' ? type.of : (field?.type ?? { is: 'scalar', scalar: 'any' });
-      value = inside[name];
+      value = container[name];
     } else {
-      const inside = value;
-      if (!Array.isArray(inside)) return;
-      const index = inside.indexOf(itemAt(inside, element, field, itemCache));
+      const container = value;
+      if (!Array.isArray(container)) return;
+      const index = container.indexOf(itemAt(container, element, field, itemCache));
       if (index < 0) return;
-      steps.push({ inside, remove: () => void inside.splice(index, 1) });
+      steps.push({ inside: container, remove: () => void container.splice(index, 1) });
       type = type.is === 'list' ? type.of : type;
       if (isAtomicItem(type) && depth < path.length - 1) return;
-      value = inside[index];
+      value = container[index];
       field = undefined;
     }
   }
@@ -113,12 +113,12 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const remaining = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
     sizes.set(step.inside, remaining);
     step.remove();
-    const outer = path.slice(0, length - 1);
-    const isField = outer.at(-1)?.startsWith('f:') === true;
+    const containerPath = path.slice(0, length - 1);
+    const isField = containerPath.at(-1)?.startsWith('f:') === true;
     if (!isField || remaining > 0) return;
     const parent = steps[length - 2]?.inside;
-    if (removal.isCustom && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
-      setField(parent, outer.at(-1)?.slice(2) ?? '', null);
-    if ((outer.length === 1 && permanentFields.includes(outer[0] ?? '')) || isKept(outer)) return;
+    if (removal.isCustom && isOwned(containerPath) && containerPath[0] !== 'f:metadata' && isObject(parent))
+      setField(parent, containerPath.at(-1)?.slice(2) ?? '', null);
+    if ((containerPath.length === 1 && permanentFields.includes(containerPath[0] ?? '')) || isOwned(containerPath)) return;
   }
 }

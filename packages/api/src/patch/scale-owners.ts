@@ -43,14 +43,14 @@ export function managedFieldsFromScale(
   pathIn: ReplicasPath,
   scale: KubeObject,
 ): ManagedFieldsEntry[] {
-  const managers = new Map(
+  const scaleEntries = new Map(
     replicaManagersOf(scale, () => scaleReplicasPath).map((entry) => [keyOf(entry), entry]),
   );
   const existingEntries = (object.metadata.managedFields ?? []).map((entry) => {
-    const setOperation = managers.delete(keyOf(entry)) ? union : difference;
+    const setOperation = scaleEntries.delete(keyOf(entry)) ? union : difference;
     return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
   });
-  const addedEntries = [...managers.values()].map(({ time: _time, ...entry }) => ({
+  const addedEntries = [...scaleEntries.values()].map(({ time: _time, ...entry }) => ({
     ...entry,
     apiVersion: object.apiVersion,
     fieldsV1: setOf(pathIn(object.apiVersion)),

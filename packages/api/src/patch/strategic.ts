@@ -60,7 +60,7 @@ function directiveOf(patch: JsonObject): 'delete' | 'merge' | 'replace' {
 function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   const { $retainKeys: keys } = patch;
   if (keys === undefined) return undefined;
-  if (!isStrings(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
+  if (!isStringArray(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
   const keysToRetain = new Set(keys);
   const unlisted = Object.entries(patch).filter(
     ([key, value]) => !key.startsWith('$') && value !== null && !keysToRetain.has(key),
@@ -69,7 +69,7 @@ function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   return keysToRetain;
 }
 
-function isStrings(value: unknown): value is string[] {
+function isStringArray(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }
 
@@ -131,10 +131,10 @@ function mergeList(
     items.filter((item) => item.$patch === 'delete'),
     mergeKey,
   );
-  const live = current.filter((element) => !(isObject(element) && indexInDeleted(element) >= 0));
-  const indexInLive = positionsIn(live, mergeKey);
+  const liveItems = current.filter((element) => !(isObject(element) && indexInDeleted(element) >= 0));
+  const indexInLive = positionsIn(liveItems, mergeKey);
   const indexInPatch = positionsIn(toMerge, mergeKey);
-  const result = [...live];
+  const result = [...liveItems];
   /** For each new merge key, the position at which the patch's first item with that key was added. */
   const addedPositions = new Map<number, number>();
   for (const item of toMerge) {
@@ -144,10 +144,10 @@ function mergeList(
     result[at] = isObject(existingItem) ? mergeObject(typeName, existingItem, item) : withoutDirectives(item);
     if (liveAt < 0) addedPositions.set(patchAt, at);
   }
-  return sortMergedList(result, order ?? toMerge, live, mergeKey);
+  return sortMergedList(result, order ?? toMerge, liveItems, mergeKey);
 }
 
-function keyBy(mergeKey: string | undefined): (item: unknown) => unknown {
+function createKeyGetter(mergeKey: string | undefined): (item: unknown) => unknown {
   return (item) => (mergeKey !== undefined && isObject(item) ? item[mergeKey] : item);
 }
 
@@ -157,7 +157,7 @@ function keyBy(mergeKey: string | undefined): (item: unknown) => unknown {
  * quadratic time.
  */
 function positionsIn(list: readonly unknown[], mergeKey: string | undefined): (item: unknown) => number {
-  const keyOf = keyBy(mergeKey);
+  const keyOf = createKeyGetter(mergeKey);
   const indexByKey = new Map<string, number>();
   for (const [at, item] of list.entries()) {
     const key = canonicalKey(keyOf(item));
@@ -190,11 +190,11 @@ function assertInOrder(
 function sortMergedList(
   list: readonly unknown[],
   order: readonly unknown[],
-  live: readonly unknown[],
+  liveItems: readonly unknown[],
   mergeKey: string | undefined,
 ): unknown[] {
-  const [position, livePosition] = [positionsIn(order, mergeKey), positionsIn(live, mergeKey)];
-  const placed = list.map((item) => ({ item, at: position(item), liveAt: livePosition(item) }));
+  const [position, indexInLive] = [positionsIn(order, mergeKey), positionsIn(liveItems, mergeKey)];
+  const placed = list.map((item) => ({ item, at: position(item), liveAt: indexInLive(item) }));
   const listedItems = placed.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
   const unlistedItems = placed.filter(({ at }) => at < 0);
   const result: unknown[] = [];
@@ -213,8 +213,8 @@ function removeFromList(result: JsonObject, name: string, values: unknown): void
   if (!Array.isArray(values)) throw statusErrors.badRequest('invalid patch format of primitive list');
   const list = result[name];
   if (!Array.isArray(list)) return;
-  const inValues = positionsIn(values, undefined);
-  result[name] = list.filter((item) => inValues(item) < 0);
+  const indexInValues = positionsIn(values, undefined);
+  result[name] = list.filter((item) => indexInValues(item) < 0);
 }
 
 const hasDirective = (value: unknown) => isObject(value) && value.$patch !== undefined;

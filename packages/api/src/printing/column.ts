@@ -37,7 +37,7 @@ export function ageText(timestamp: string | undefined, nowMs: number): string {
   return timestamp === undefined ? '<unknown>' : formatAge(nowMs - Date.parse(timestamp));
 }
 
-export const none = '<none>';
+export const noneText = '<none>';
 
 /** Creates a column for a specific type. The cast is safe, because stored objects match their schema. */
 export function column<T extends KubeObject>(
@@ -49,14 +49,14 @@ export function column<T extends KubeObject>(
 }
 /** Options for a column that is shown only with `-o wide`. */
 export const wide = { priority: 1 } as const;
-export const integer = { type: 'integer' } as const;
+export const integerType = { type: 'integer' } as const;
 
 export function containerFieldText(spec: PodSpec | undefined, field: 'name' | 'image'): string {
   return (spec?.containers ?? []).map((container) => container[field] ?? '').join(',');
 }
 
 export function selectorText(selector: LabelSelector | undefined): string {
-  return labelSelectorText(selector ?? {}) || none;
+  return labelSelectorText(selector ?? {}) || noneText;
 }
 
 export const unset = '<unset>';

@@ -5,7 +5,7 @@ export {
   type Column,
   column,
   createdColumn,
-  integer,
+  integerType,
   nameColumn,
 } from './column.js';
 export { podRowConditions, statusText } from './pod-status.js';

@@ -1,7 +1,7 @@
 // Computes the Ready, Status and Restarts columns of `kubectl get pods`.
 
 import type { ContainerStatus, Pod } from '../generated/types.js';
-import { ageText, none } from './column.js';
+import { ageText, noneText } from './column.js';
 
 const hasCondition = ({ status }: Pod, type: string) =>
   status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
@@ -41,7 +41,7 @@ export function readyText(pod: Pod): string {
 export function readinessGatesText(pod: Pod): string {
   const gates = pod.spec?.readinessGates ?? [];
   const passed = gates.filter(({ conditionType }) => hasCondition(pod, conditionType));
-  return gates.length === 0 ? none : `${passed.length}/${gates.length}`;
+  return gates.length === 0 ? noneText : `${passed.length}/${gates.length}`;
 }
 
 /** Marks the row of a pod that has terminated. */

@@ -29,10 +29,10 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
   const definedNames: string[] = [];
   const typeOf = (subschema: Schema, typeName: string): FieldType => {
     if (isIntOrString(subschema)) return untyped;
-    const items = itemsOf(subschema);
+    const itemSchema = itemsOf(subschema);
     const mapValueSchema = additionalPropertiesOf(subschema);
     const isAtomic = subschema['x-kubernetes-map-type'] === 'atomic';
-    if (items !== undefined) return { is: 'list', of: typeOf(items, `${typeName}[]`) };
+    if (itemSchema !== undefined) return { is: 'list', of: typeOf(itemSchema, `${typeName}[]`) };
     if (mapValueSchema !== undefined) return { is: 'map', of: typeOf(mapValueSchema, `${typeName}{}`), isAtomic };
     if (
       subschema.properties === undefined &&
@@ -51,8 +51,8 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
       const fields = propertiesOf(subschema).map(([field, property]) =>
         buildField(field, property, typeOf(property, `${typeName}.${field}`)),
       );
-      const ofResource = isResource ? resourceFields : [];
-      return new Map([...fields, ...ofResource].map((field) => [field.name, field]));
+      const implicitFields = isResource ? resourceFields : [];
+      return new Map([...fields, ...implicitFields].map((field) => [field.name, field]));
     });
   };
   defineObject(schema, name, true);
@@ -62,8 +62,8 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
 function scalarOf({ type, format }: Schema): FieldType {
   if (type === 'integer') return { is: 'scalar', scalar: 'int64' };
   // A string with a format stays untyped, because CEL may treat it as a time, a duration or bytes.
-  const isPlain = type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
-  return isPlain ? { is: 'scalar', scalar: type } : untyped;
+  const isPlainScalar = type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
+  return isPlainScalar ? { is: 'scalar', scalar: type } : untyped;
 }
 
 function buildField(name: string, schema: Schema, type: FieldType): Field {

@@ -10,12 +10,12 @@ import { additionalPropertiesOf, itemsOf, propertiesOf, propertyOf, type Schema 
  */
 export function applySchemaDefaults(schema: Schema, value: unknown, options?: DefaultingOptions): void {
   if (Array.isArray(value)) {
-    const items = itemsOf(schema);
-    if (items === undefined) return;
+    const itemSchema = itemsOf(schema);
+    if (itemSchema === undefined) return;
     for (const [at, item] of value.entries()) {
-      if (item === null && items.nullable !== true && items.default !== undefined)
-        value[at] = deepClone(items.default);
-      applySchemaDefaults(items, value[at], options);
+      if (item === null && itemSchema.nullable !== true && itemSchema.default !== undefined)
+        value[at] = deepClone(itemSchema.default);
+      applySchemaDefaults(itemSchema, value[at], options);
     }
     return;
   }

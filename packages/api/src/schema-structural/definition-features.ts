@@ -25,7 +25,7 @@ interface SchemaLocation {
   /** The schema describes the apiVersion, the kind or a part of the metadata of a resource. */
   readonly isMeta?: boolean;
   /** Set if defaults are forbidden here. Describes the location for the error message. */
-  readonly noDefaults?: string | undefined;
+  readonly noDefaultsReason?: string | undefined;
 }
 
 /** Whether the schema uses an unsupported keyword. If so, the structural checks are skipped. */
@@ -52,22 +52,22 @@ export function usageErrors(schema: Schema, location: SchemaLocation): FieldErro
 
 function childLocation(
   schema: Schema,
-  { path: parentPath, isRoot, isMeta, noDefaults }: SchemaLocation,
+  { path: parentPath, isRoot, isMeta, noDefaultsReason }: SchemaLocation,
   relativePath: string,
 ): SchemaLocation {
   const path = `${parentPath}.${relativePath}`;
   if (isMeta && relativePath === 'additionalProperties')
-    return { path, isMeta, noDefaults: 'inside additionalProperties applying to object metadata' };
+    return { path, isMeta, noDefaultsReason: 'inside additionalProperties applying to object metadata' };
   const name = (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
-  if (!name) return { path, isMeta, noDefaults };
-  return { path, isMeta: true, noDefaults: isRoot ? `in top-level ${name}` : noDefaults };
+  if (!name) return { path, isMeta, noDefaultsReason };
+  return { path, isMeta: true, noDefaultsReason: isRoot ? `in top-level ${name}` : noDefaultsReason };
 }
 
-function* keywordErrors(schema: Schema, { path, isMeta, noDefaults }: SchemaLocation): Iterable<FieldError> {
+function* keywordErrors(schema: Schema, { path, isMeta, noDefaultsReason }: SchemaLocation): Iterable<FieldError> {
   const { type, additionalProperties = true } = schema;
   if (type && !types.includes(type)) yield notSupported(`${path}.type`, type, types);
-  if (schema.default !== undefined && noDefaults)
-    yield forbidden(`${path}.default`, `must not be set ${noDefaults}`);
+  if (schema.default !== undefined && noDefaultsReason)
+    yield forbidden(`${path}.default`, `must not be set ${noDefaultsReason}`);
   for (const name of unsupported)
     if (schema[name] !== undefined && schema[name] !== '')
       yield forbidden(`${path}.${name}`, `${name} is not supported`);
@@ -92,7 +92,7 @@ function* keywordErrors(schema: Schema, { path, isMeta, noDefaults }: SchemaLoca
 function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
   const { type, 'x-kubernetes-list-type': listType, 'x-kubernetes-map-type': mapType } = schema;
   const mapKeys = schema['x-kubernetes-list-map-keys'] ?? [];
-  const items = itemsOf(schema);
+  const itemSchema = itemsOf(schema);
   const invalidOrRequired = (name: 'type' | 'x-kubernetes-list-type', detail: string) =>
     schema[name] ? invalid(`${path}.${name}`, schema[name], detail) : required(`${path}.${name}`, detail);
   if (schema['x-kubernetes-preserve-unknown-fields'] === false)
@@ -103,7 +103,7 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
     yield notSupported(`${path}.x-kubernetes-map-type`, mapType, mapTypes);
   if (listType !== undefined && type !== 'array')
     yield invalidOrRequired('type', 'must be array if x-kubernetes-list-type is specified');
-  else if (listType === 'set' && items !== undefined) yield* setItemErrors(items, `${path}.items`);
+  else if (listType === 'set' && itemSchema !== undefined) yield* setItemErrors(itemSchema, `${path}.items`);
   if (listType !== undefined && !listTypes.includes(listType))
     yield notSupported(`${path}.x-kubernetes-list-type`, listType, listTypes);
   if (mapKeys.length > 0 && listType !== 'map')
@@ -111,18 +111,18 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
       'x-kubernetes-list-type',
       'must be map if x-kubernetes-list-map-keys is non-empty',
     );
-  if (listType === 'map') yield* mapListErrors(items, path, mapKeys);
-  if (items?.nullable && (listType === 'set' || listType === 'map'))
+  if (listType === 'map') yield* mapListErrors(itemSchema, path, mapKeys);
+  if (itemSchema?.nullable && (listType === 'set' || listType === 'map'))
     yield forbidden(
       `${path}.items.nullable`,
       `cannot be nullable when x-kubernetes-list-type is ${listType}`,
     );
-  if (listType === 'map' && items !== undefined) yield* optionalKeyErrors(items, `${path}.items`, mapKeys);
+  if (listType === 'map' && itemSchema !== undefined) yield* optionalKeyErrors(itemSchema, `${path}.items`, mapKeys);
 }
 
 /** Items of a set must be scalars or atomic. Kubernetes quotes the list type in both errors. */
-function* setItemErrors(items: Schema, path: string): Iterable<FieldError> {
-  const { type, 'x-kubernetes-list-type': listType = null, 'x-kubernetes-map-type': mapType } = items;
+function* setItemErrors(itemSchema: Schema, path: string): Iterable<FieldError> {
+  const { type, 'x-kubernetes-list-type': listType = null, 'x-kubernetes-map-type': mapType } = itemSchema;
   const detail = 'must be atomic as item of a list with x-kubernetes-list-type=set';
   if (type === 'array' && (listType ?? 'atomic') !== 'atomic')
     yield invalid(`${path}.x-kubernetes-list-type`, listType, detail);
@@ -131,34 +131,34 @@ function* setItemErrors(items: Schema, path: string): Iterable<FieldError> {
 }
 
 function* mapListErrors(
-  items: Schema | undefined,
+  itemSchema: Schema | undefined,
   path: string,
   mapKeys: readonly string[],
 ): Iterable<FieldError> {
-  const [field, isMap] = [`${path}.x-kubernetes-list-map-keys`, 'x-kubernetes-list-type is map'];
-  if (mapKeys.length === 0) yield required(field, `must not be empty if ${isMap}`);
-  if (items === undefined) return yield required(`${path}.items`, `must have a schema if ${isMap}`);
-  if (items.type !== 'object')
-    return yield invalid(`${path}.items.type`, items.type ?? '', `must be object if parent array's ${isMap}`);
+  const [field, mapListClause] = [`${path}.x-kubernetes-list-map-keys`, 'x-kubernetes-list-type is map'];
+  if (mapKeys.length === 0) yield required(field, `must not be empty if ${mapListClause}`);
+  if (itemSchema === undefined) return yield required(`${path}.items`, `must have a schema if ${mapListClause}`);
+  if (itemSchema.type !== 'object')
+    return yield invalid(`${path}.items.type`, itemSchema.type ?? '', `must be object if parent array's ${mapListClause}`);
   for (const key of mapKeys)
-    if (['array', 'object'].includes(propertyOf(items, key)?.type ?? ''))
+    if (['array', 'object'].includes(propertyOf(itemSchema, key)?.type ?? ''))
       yield invalid(
         `${path}.items.properties[${key}].type`,
         'object',
-        `must be a scalar type if parent array's ${isMap}`,
+        `must be a scalar type if parent array's ${mapListClause}`,
       );
-  if (mapKeys.some((key) => propertyOf(items, key) === undefined))
+  if (mapKeys.some((key) => propertyOf(itemSchema, key) === undefined))
     yield invalid(field, mapKeys, 'entries must all be names of item properties');
   if (new Set(mapKeys).size < mapKeys.length) yield invalid(field, mapKeys, 'must not contain duplicate entries');
 }
 
-function* optionalKeyErrors(items: Schema, path: string, mapKeys: readonly string[]): Iterable<FieldError> {
-  const isKey = 'this property is in x-kubernetes-list-map-keys, so it';
+function* optionalKeyErrors(itemSchema: Schema, path: string, mapKeys: readonly string[]): Iterable<FieldError> {
+  const mapKeyClause = 'this property is in x-kubernetes-list-map-keys, so it';
   for (const key of mapKeys) {
-    const [property, field] = [propertyOf(items, key), `${path}.properties[${key}]`];
-    if (property !== undefined && property.default === undefined && !items.required?.includes(key))
-      yield required(`${field}.default`, `${isKey} must have a default or be a required property`);
-    if (property?.nullable) yield forbidden(`${field}.nullable`, `${isKey} cannot be nullable`);
+    const [property, field] = [propertyOf(itemSchema, key), `${path}.properties[${key}]`];
+    if (property !== undefined && property.default === undefined && !itemSchema.required?.includes(key))
+      yield required(`${field}.default`, `${mapKeyClause} must have a default or be a required property`);
+    if (property?.nullable) yield forbidden(`${field}.nullable`, `${mapKeyClause} cannot be nullable`);
   }
 }
 

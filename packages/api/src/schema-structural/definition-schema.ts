@@ -2,7 +2,7 @@ import type { FieldError } from '../contract.js';
 import { deepClone } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { hasUnsupportedKeyword, usageErrors } from './definition-features.js';
-import { completenessErrors, levelErrors } from './definition-structure.js';
+import { completenessErrors, structuralErrors } from './definition-structure.js';
 import { embeddedErrors } from './embedded.js';
 import { toCrdGoStruct } from './go-structs.js';
 import { allSchemas, isEmbedded, itemsOf, propertiesOf, type Schema } from './model.js';
@@ -55,7 +55,7 @@ function statusRootErrors(schema: Schema, path: string): FieldError[] {
 }
 
 function structureErrors(schema: Schema, path: string): FieldError[] {
-  const errors = [...levelErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort((a, b) =>
+  const errors = [...structuralErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort((a, b) =>
     `${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1,
   );
   // Defaults can be checked only if the schema itself is valid.
@@ -67,10 +67,10 @@ function structureErrors(schema: Schema, path: string): FieldError[] {
  * embedded metadata.
  */
 function defaultErrors(schema: Schema, path: string, isMetadata: boolean): FieldError[] {
-  const items = itemsOf(schema);
+  const itemSchema = itemsOf(schema);
   return [
-    ...(schema.default === undefined ? [] : oneDefaultErrors(schema, `${path}.default`, isMetadata)),
-    ...(items === undefined ? [] : defaultErrors(items, `${path}.items`, isMetadata)),
+    ...(schema.default === undefined ? [] : defaultValueErrors(schema, `${path}.default`, isMetadata)),
+    ...(itemSchema === undefined ? [] : defaultErrors(itemSchema, `${path}.items`, isMetadata)),
     ...propertiesOf(schema).flatMap(([name, property]) =>
       defaultErrors(
         property,
@@ -82,7 +82,7 @@ function defaultErrors(schema: Schema, path: string, isMetadata: boolean): Field
 }
 
 /** A default must be valid as it is written, without the defaults of its own fields. */
-function* oneDefaultErrors(schema: Schema, field: string, isMetadata: boolean): Iterable<FieldError> {
+function* defaultValueErrors(schema: Schema, field: string, isMetadata: boolean): Iterable<FieldError> {
   const value = schema.default;
   if (!isMetadata && prune(schema, deepClone(value), isEmbedded(schema)).length > 0)
     yield fieldErrors.invalid(field, value, 'must not have unknown fields');

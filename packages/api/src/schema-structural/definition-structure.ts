@@ -22,20 +22,20 @@ type Level = 'root' | 'item' | 'field';
 
 const intOrStringAnyOf: readonly Schema[] = [{ type: 'integer' }, { type: 'string' }];
 
-export function levelErrors(schema: Schema, level: Level, path: string): FieldError[] {
+export function structuralErrors(schema: Schema, level: Level, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const { type = '' } = schema;
-  const items = itemsOf(schema);
+  const itemSchema = itemsOf(schema);
   const mapValueSchema = additionalPropertiesOf(schema);
-  if (type === 'array' && items === undefined)
+  if (type === 'array' && itemSchema === undefined)
     errors.push(fieldErrors.required(`${path}.items`, 'must be specified'));
-  if (items !== undefined) errors.push(...levelErrors(items, 'item', `${path}.items`));
+  if (itemSchema !== undefined) errors.push(...structuralErrors(itemSchema, 'item', `${path}.items`));
   for (const [name, property] of propertiesOf(schema))
-    errors.push(...levelErrors(property, 'field', `${path}.properties[${name}]`));
+    errors.push(...structuralErrors(property, 'field', `${path}.properties[${name}]`));
   if (schema.additionalProperties !== undefined && level === 'root')
     errors.push(fieldErrors.forbidden(`${path}.additionalProperties`, 'must not be used at the root'));
   if (mapValueSchema !== undefined)
-    errors.push(...levelErrors(mapValueSchema, 'field', `${path}.additionalProperties`));
+    errors.push(...structuralErrors(mapValueSchema, 'field', `${path}.additionalProperties`));
   errors.push(...extensionConflictErrors(schema, path));
   errors.push(...valueRuleErrors(schema, path));
   if (isEmbedded(schema) && type !== 'object') {
@@ -126,14 +126,14 @@ function valueRuleErrors(schema: Schema, path: string): FieldError[] {
   const skipAllOf = deepEqual(schema.allOf?.[0]?.anyOf, intOrStringAnyOf);
   if (!skipAnyOf)
     for (const [at, branch] of (schema.anyOf ?? []).entries())
-      errors.push(...nestedErrors(branch, `${path}.anyOf[${at}]`));
+      errors.push(...branchErrors(branch, `${path}.anyOf[${at}]`));
   for (const [at, branch] of (schema.allOf ?? []).entries()) {
-    const { anyOf: _known, ...otherKeywords } = branch;
-    errors.push(...nestedErrors(skipAllOf && at === 0 ? otherKeywords : branch, `${path}.allOf[${at}]`));
+    const { anyOf: _anyOf, ...otherKeywords } = branch;
+    errors.push(...branchErrors(skipAllOf && at === 0 ? otherKeywords : branch, `${path}.allOf[${at}]`));
   }
   for (const [at, branch] of (schema.oneOf ?? []).entries())
-    errors.push(...nestedErrors(branch, `${path}.oneOf[${at}]`));
-  if (schema.not !== undefined) errors.push(...nestedErrors(schema.not, `${path}.not`));
+    errors.push(...branchErrors(branch, `${path}.oneOf[${at}]`));
+  if (schema.not !== undefined) errors.push(...branchErrors(schema.not, `${path}.not`));
   if ((schema.pattern ?? '') !== '') {
     const detail = patternError(schema.pattern ?? '');
     if (detail !== undefined)
@@ -158,7 +158,7 @@ function patternError(pattern: string): string | undefined {
   }
 }
 
-const nestedForbidden: readonly (readonly [keyof Schema, string])[] = [
+const forbiddenInBranches: readonly (readonly [keyof Schema, string])[] = [
   ['type', 'must be empty to be structural'],
   ['additionalProperties', 'must be undefined to be structural'],
   ['default', 'must be undefined to be structural'],
@@ -174,13 +174,13 @@ const nestedForbidden: readonly (readonly [keyof Schema, string])[] = [
   ['x-kubernetes-validations', 'must be empty to be structural'],
 ];
 
-function nestedErrors(schema: Schema, path: string): FieldError[] {
+function branchErrors(schema: Schema, path: string): FieldError[] {
   const errors = valueRuleErrors(schema, path);
-  const items = itemsOf(schema);
-  if (items !== undefined) errors.push(...nestedErrors(items, `${path}.items`));
+  const itemSchema = itemsOf(schema);
+  if (itemSchema !== undefined) errors.push(...branchErrors(itemSchema, `${path}.items`));
   for (const [name, property] of propertiesOf(schema))
-    errors.push(...nestedErrors(property, `${path}.properties[${name}]`));
-  for (const [name, detail] of nestedForbidden) {
+    errors.push(...branchErrors(property, `${path}.properties[${name}]`));
+  for (const [name, detail] of forbiddenInBranches) {
     const keywordValue = schema[name];
     const isEmpty =
       keywordValue === undefined || keywordValue === '' || keywordValue === false || (Array.isArray(keywordValue) && keywordValue.length === 0);
@@ -199,31 +199,31 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
  */
 export function completenessErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  const nested = (list: readonly Schema[] | undefined, name: string) => {
+  const checkBranches = (list: readonly Schema[] | undefined, name: string) => {
     for (const [at, branch] of (list ?? []).entries())
-      errors.push(...nestedCompleteness(branch, schema, path, `${path}.${name}[${at}]`));
+      errors.push(...branchCompletenessErrors(branch, schema, path, `${path}.${name}[${at}]`));
   };
-  nested(schema.allOf, 'allOf');
-  nested(schema.anyOf, 'anyOf');
-  nested(schema.oneOf, 'oneOf');
-  if (schema.not !== undefined) errors.push(...nestedCompleteness(schema.not, schema, path, `${path}.not`));
+  checkBranches(schema.allOf, 'allOf');
+  checkBranches(schema.anyOf, 'anyOf');
+  checkBranches(schema.oneOf, 'oneOf');
+  if (schema.not !== undefined) errors.push(...branchCompletenessErrors(schema.not, schema, path, `${path}.not`));
   return errors;
 }
 
-function nestedCompleteness(
-  nested: Schema,
+function branchCompletenessErrors(
+  branchSchema: Schema,
   structure: Schema | undefined,
   path: string,
   branchPath: string,
 ): FieldError[] {
   if (structure === undefined) return [fieldErrors.required(path, `because it is defined in ${branchPath}`)];
   const errors: FieldError[] = [];
-  const items = itemsOf(nested);
-  if (items !== undefined)
-    errors.push(...nestedCompleteness(items, itemsOf(structure), `${path}.items`, `${branchPath}.items`));
-  for (const [name, property] of propertiesOf(nested))
+  const itemSchema = itemsOf(branchSchema);
+  if (itemSchema !== undefined)
+    errors.push(...branchCompletenessErrors(itemSchema, itemsOf(structure), `${path}.items`, `${branchPath}.items`));
+  for (const [name, property] of propertiesOf(branchSchema))
     errors.push(
-      ...nestedCompleteness(
+      ...branchCompletenessErrors(
         property,
         propertyOf(structure, name) ?? undefined,
         `${path}.properties[${name}]`,
@@ -231,8 +231,8 @@ function nestedCompleteness(
       ),
     );
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
-    for (const [index, branch] of (nested[name] ?? []).entries())
-      errors.push(...nestedCompleteness(branch, structure, path, `${branchPath}.${name}[${index}]`));
-  if (nested.not !== undefined) errors.push(...nestedCompleteness(nested.not, structure, path, `${branchPath}.not`));
+    for (const [index, branch] of (branchSchema[name] ?? []).entries())
+      errors.push(...branchCompletenessErrors(branch, structure, path, `${branchPath}.${name}[${index}]`));
+  if (branchSchema.not !== undefined) errors.push(...branchCompletenessErrors(branchSchema.not, structure, path, `${branchPath}.not`));
   return errors;
 }

@@ -58,16 +58,16 @@ export function* deprecationErrors(
   path: string,
 ): Iterable<FieldError> {
   if (text === undefined) return;
-  const invalid = (detail: string) => fieldErrors.invalid(`${path}.deprecationWarning`, text, detail);
-  if (deprecated !== true) return yield invalid('can only be set for deprecated versions');
+  const invalidError = (detail: string) => fieldErrors.invalid(`${path}.deprecationWarning`, text, detail);
+  if (deprecated !== true) return yield invalidError('can only be set for deprecated versions');
   if (Buffer.byteLength(text) > warningBytesMax)
-    yield invalid(`must be <= ${warningBytesMax} characters long`);
-  if (text === '') yield invalid('must not be an empty string');
+    yield invalidError(`must be <= ${warningBytesMax} characters long`);
+  if (text === '') yield invalidError('must not be an empty string');
   const at = text.search(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u);
   if (at < 0) return;
-  const index = Buffer.byteLength(text.slice(0, at));
-  yield invalid(
-    `must only contain printable UTF-8 characters; non-printable character found at index ${index}`,
+  const byteIndex = Buffer.byteLength(text.slice(0, at));
+  yield invalidError(
+    `must only contain printable UTF-8 characters; non-printable character found at index ${byteIndex}`,
   );
 }
 
@@ -127,14 +127,14 @@ function* selectableErrors(
   const seenPaths = new Set<string>();
   for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
     const field = `${path}[${at}].jsonPath`;
-    const invalid = (detail: string) => fieldErrors.invalid(field, jsonPath, detail);
+    const invalidError = (detail: string) => fieldErrors.invalid(field, jsonPath, detail);
     const resolvedField = resolveFieldPath(root, jsonPath, { allowsBrackets: false });
     if (jsonPath === '') yield fieldErrors.required(field);
-    else if ('fault' in resolvedField) yield invalid(`is an invalid path: ${resolvedField.fault}`);
+    else if ('fault' in resolvedField) yield invalidError(`is an invalid path: ${resolvedField.fault}`);
     else {
-      if (/^\.metadata($|\.)/.test(jsonPath)) yield invalid('must not point to fields in metadata');
+      if (/^\.metadata($|\.)/.test(jsonPath)) yield invalidError('must not point to fields in metadata');
       if (!['string', 'integer', 'boolean'].includes(resolvedField.schema.type ?? ''))
-        yield invalid(
+        yield invalidError(
           'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.',
         );
       if (seenPaths.has(jsonPath)) yield fieldErrors.duplicate(field, jsonPath);

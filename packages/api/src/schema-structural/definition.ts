@@ -89,42 +89,42 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
   const hasStatusByVersion = versions.map(({ subresources }) => subresources?.status !== undefined);
   for (const [at, version] of perVersion.entries()) {
     const path = `spec.versions[${at}]`;
-    yield* labelErrors(`${path}.name`, version.name);
+    yield* dnsLabelErrors(`${path}.name`, version.name);
     yield* deprecationErrors(version, path);
     yield* versionFieldErrors(version, path, hasStatusByVersion[at] === true);
   }
-  const invalid = (detail: string) =>
+  const versionsError = (detail: string) =>
     fieldErrors.invalid(
       'spec.versions',
       perVersion.length === 0 ? null : perVersion.map((version) => toCrdGoStruct('version', version)),
       detail,
     );
   if (new Set(perVersion.map(({ name }) => name)).size < perVersion.length)
-    yield invalid('must contain unique version names');
+    yield versionsError('must contain unique version names');
   if (perVersion.filter(({ storage }) => storage).length !== 1)
-    yield invalid('must have exactly one version marked as storage version');
-  if (perVersion[0]?.name) yield* labelErrors('spec.version', perVersion[0].name);
+    yield versionsError('must have exactly one version marked as storage version');
+  if (perVersion[0]?.name) yield* dnsLabelErrors('spec.version', perVersion[0].name);
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
     if (!names[name]) yield fieldErrors.required(`spec.names.${name}`);
   yield* namesErrors(names, 'spec.names');
   yield* versionFieldErrors(shared, 'spec', hasStatusByVersion.includes(true));
 }
 
-function labelErrors(field: string, name: string): FieldError[] {
+function dnsLabelErrors(field: string, name: string): FieldError[] {
   const detail = dns1035Label(name).join(',');
   return detail === '' ? [] : [fieldErrors.invalid(field, name, detail)];
 }
 
 export function* namesErrors(names: Partial<Spec['names']>, path: string): Iterable<FieldError> {
   const { plural, singular, kind, listKind, shortNames = [], categories = [] } = names;
-  if (plural) yield* labelErrors(`${path}.plural`, plural);
-  if (singular) yield* labelErrors(`${path}.singular`, singular);
+  if (plural) yield* dnsLabelErrors(`${path}.plural`, plural);
+  if (singular) yield* dnsLabelErrors(`${path}.singular`, singular);
   if (kind) yield* kindErrors(`${path}.kind`, kind);
   if (listKind) yield* kindErrors(`${path}.listKind`, listKind);
-  for (const [at, name] of shortNames.entries()) yield* labelErrors(`${path}.shortNames[${at}]`, name);
+  for (const [at, name] of shortNames.entries()) yield* dnsLabelErrors(`${path}.shortNames[${at}]`, name);
   if (kind && kind === listKind)
     yield fieldErrors.invalid(`${path}.listKind`, listKind, 'kind and listKind may not be the same');
-  for (const [at, name] of categories.entries()) yield* labelErrors(`${path}.categories[${at}]`, name);
+  for (const [at, name] of categories.entries()) yield* dnsLabelErrors(`${path}.categories[${at}]`, name);
 }
 
 function* storedVersionErrors({

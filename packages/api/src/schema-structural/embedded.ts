@@ -14,12 +14,12 @@ type Check = (object: JsonObject, path: string) => Iterable<FieldError>;
 
 /** Validates the apiVersion, kind and metadata of embedded objects (x-kubernetes-embedded-resource). */
 export function embeddedErrors(schema: Schema, value: unknown, path: string): FieldError[] {
-  const mistyped = mistypedEmbedded(schema, value, path);
-  return mistyped.length > 0 ? mistyped : checkEmbeddedObjects(schema, value, path, objectErrors);
+  const typeMismatches = embeddedTypeErrors(schema, value, path);
+  return typeMismatches.length > 0 ? typeMismatches : checkEmbeddedObjects(schema, value, path, objectErrors);
 }
 
 /** Finds values of a wrong JSON type in the apiVersion, kind and metadata of embedded objects. */
-export function mistypedEmbedded(schema: Schema, value: unknown, path: string): FieldError[] {
+export function embeddedTypeErrors(schema: Schema, value: unknown, path: string): FieldError[] {
   return checkEmbeddedObjects(schema, value, path, typeErrors);
 }
 
@@ -48,7 +48,7 @@ function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {
     if (object[name] !== undefined && typeof object[name] !== 'string')
       yield fieldErrors.invalid(`${path}.${name}`, object[name], 'must be a string');
   try {
-    metadataOf(object);
+    decodeMetadata(object);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     yield fieldErrors.invalid(`${path}.metadata`, object.metadata, error.message.replace(/^: /, ''));
@@ -58,7 +58,7 @@ function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {
 /**
  * Decodes the metadata. The name of an embedded object is optional, so a placeholder replaces a missing name.
  */
-function metadataOf({ metadata }: JsonObject): ObjectMeta {
+function decodeMetadata({ metadata }: JsonObject): ObjectMeta {
   const { object } = decodeAs(metadataType, metadata ?? {}, '');
   return { ...object, name: String(object.name || 'unnamed') };
 }
@@ -76,7 +76,7 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
       `unexpected GroupVersion string: ${apiVersion}`,
     );
   if (kind) yield* kindErrors(`${path}.kind`, String(kind));
-  const metadata = new Cursor(metadataOf(object), metadataType).reportedAt(`${path}.metadata`);
+  const metadata = new Cursor(decodeMetadata(object), metadataType).reportedAt(`${path}.metadata`);
   metadata.ifSet('namespace')?.checkFormat(dnsLabel);
   checkMetadata(metadata, pathSegment);
   yield* metadata.errors;

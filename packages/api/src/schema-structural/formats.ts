@@ -50,7 +50,7 @@ export function isKnownFormat(format: string): boolean {
   return validatorOf(format) !== undefined;
 }
 
-export function isOfFormat(format: string, text: string): boolean {
+export function matchesFormat(format: string, text: string): boolean {
   return validatorOf(format)?.(text) ?? true;
 }
 
@@ -142,6 +142,6 @@ const cardPrefixes: Readonly<Record<number, RegExp>> = {
 
 function isCardNumber(text: string): boolean {
   const digits = text.replace(/\D/g, '');
-  const luhn = (digit: number, at: number) => (at % 2 === 0 ? digit : 2 * digit - (digit > 4 ? 9 : 0));
-  return cardPrefixes[digits.length]?.test(digits) === true && checksum(digits, luhn) % 10 === 0;
+  const luhnWeight = (digit: number, at: number) => (at % 2 === 0 ? digit : 2 * digit - (digit > 4 ? 9 : 0));
+  return cardPrefixes[digits.length]?.test(digits) === true && checksum(digits, luhnWeight) % 10 === 0;
 }

@@ -38,12 +38,12 @@ export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
       const [name = '', nestedLayout = ''] = field.slice(1).split(':');
       const value: unknown = valuesByName.get(name.toLowerCase());
       if (value === undefined) return [name, zeros[field.charAt(0)]];
-      return [name, isLayout(nestedLayout) ? nested(name, nestedLayout, value) : value];
+      return [name, isLayout(nestedLayout) ? toNestedStruct(name, nestedLayout, value) : value];
     }),
   );
 }
 
-function nested(name: string, layout: Layout, value: unknown): unknown {
+function toNestedStruct(name: string, layout: Layout, value: unknown): unknown {
   const print = (part: unknown) => (isObject(part) ? toCrdGoStruct(layout, part) : null);
   const structs = Array.isArray(value) ? value.map(print) : null;
   if (name === 'Items') return { Schema: print(value), JSONSchemas: structs };

@@ -2,8 +2,8 @@ export { defineSchemaTypes } from './apply-types.js';
 export { applySchemaDefaults } from './defaulting.js';
 export { approvalCondition } from './definition-approval.js';
 export { versionSchemas } from './definition-version.js';
-export { embeddedErrors, mistypedEmbedded } from './embedded.js';
-export { isOfFormat } from './formats.js';
+export { embeddedErrors, embeddedTypeErrors } from './embedded.js';
+export { matchesFormat } from './formats.js';
 export { toCrdGoStruct } from './go-structs.js';
 export { listTypeErrors } from './list-types.js';
 export {
@@ -13,7 +13,7 @@ export {
   isIntOrString,
   isUnchangedValue,
   itemsOf,
-  oldItem,
+  findOldItem,
   preservesUnknown,
   propertiesOf,
   propertyOf,

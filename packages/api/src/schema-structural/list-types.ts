@@ -9,9 +9,9 @@ import { additionalPropertiesOf, itemsOf, listKeyOf, propertyOf, type Schema } f
  */
 export function listTypeErrors(schema: Schema, value: unknown, path: string): FieldError[] {
   if (Array.isArray(value)) {
-    const items = itemsOf(schema);
+    const itemSchema = itemsOf(schema);
     const nestedErrors =
-      items === undefined ? [] : value.flatMap((item, at) => listTypeErrors(items, item, `${path}[${at}]`));
+      itemSchema === undefined ? [] : value.flatMap((item, at) => listTypeErrors(itemSchema, item, `${path}[${at}]`));
     return [...duplicateErrors(schema, value, path), ...nestedErrors];
   }
   if (!isObject(value)) return [];

@@ -46,11 +46,11 @@ export function isEmbedded(schema: Schema): boolean {
 
 /** Returns the keys that identify an item of a map list, using the schema's default for an absent key. */
 export function listKeyOf(schema: Schema, item: JsonObject): JsonObject {
-  const items = itemsOf(schema);
+  const itemSchema = itemsOf(schema);
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   return Object.fromEntries(
     keys.toSorted().flatMap((key) => {
-      const value = item[key] ?? (items === undefined ? undefined : propertyOf(items, key)?.default);
+      const value = item[key] ?? (itemSchema === undefined ? undefined : propertyOf(itemSchema, key)?.default);
       return value === undefined ? [] : [[key, value]];
     }),
   );
@@ -59,7 +59,7 @@ export function listKeyOf(schema: Schema, item: JsonObject): JsonObject {
 /**
  * Returns the previous value of an item of a map list. Other lists have no keys, so the result is undefined.
  */
-export function oldItem(schema: Schema, old: unknown, item: unknown): unknown {
+export function findOldItem(schema: Schema, old: unknown, item: unknown): unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(old) || !isObject(item)) return undefined;
   const key = keyText(schema, item);
   return old.find((oldItem) => isObject(oldItem) && keyText(schema, oldItem) === key);
@@ -106,7 +106,7 @@ export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): 
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(value) || !Array.isArray(old))
     return deepEqual(value, old);
   const previousItemOf = (item: unknown, at: number) =>
-    deepEqual(item, old[at]) ? item : oldItem(schema, old, item);
+    deepEqual(item, old[at]) ? item : findOldItem(schema, old, item);
   return (
     value.length === old.length &&
     value.every((item, at) => isUnchangedValue(itemsOf(schema) ?? {}, item, previousItemOf(item, at)))

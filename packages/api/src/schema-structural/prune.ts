@@ -29,9 +29,9 @@ function pruneValue(
 ): void {
   const keepsUnknown = inheritsPreserveUnknown || preservesUnknown(schema);
   if (Array.isArray(value)) {
-    const items = itemsOf(schema) ?? {};
+    const itemSchema = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())
-      pruneValue(items, item, `${path}[${at}]`, isEmbedded(items), droppedPaths, keepsUnknown);
+      pruneValue(itemSchema, item, `${path}[${at}]`, isEmbedded(itemSchema), droppedPaths, keepsUnknown);
   } else if (isObject(value)) pruneObject(schema, value, path, isResource, droppedPaths, keepsUnknown);
 }
 

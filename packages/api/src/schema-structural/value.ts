@@ -4,13 +4,13 @@ import { jsonText } from '../json/exact-json.js';
 import { deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { compilePattern } from '../values/regex.js';
-import { isKnownFormat, isOfFormat } from './formats.js';
+import { isKnownFormat, matchesFormat } from './formats.js';
 import {
   additionalPropertiesOf,
   isIntOrString,
   isUnchangedValue,
   itemsOf,
-  oldItem,
+  findOldItem,
   preservesUnknown,
   propertiesOf,
   propertyOf,
@@ -23,7 +23,7 @@ import {
  */
 interface Result {
   readonly errors: FieldError[];
-  matches: number;
+  matchCount: number;
 }
 
 /**
@@ -36,8 +36,8 @@ export function schemaValueErrors(schema: Schema, value: unknown, old?: unknown)
 }
 
 function checkValue(schema: Schema, value: unknown, path: string, old: unknown): Result {
-  if (old !== undefined && isUnchangedValue(schema, value, old)) return { errors: [], matches: 1 };
-  const result: Result = { errors: [], matches: 0 };
+  if (old !== undefined && isUnchangedValue(schema, value, old)) return { errors: [], matchCount: 1 };
+  const result: Result = { errors: [], matchCount: 0 };
   checkType(schema, value, path, result);
   if (value !== null) checkAlternatives(schema, value, path, result);
   if (typeof value === 'string') checkString(schema, value, path, result);
@@ -45,7 +45,7 @@ function checkValue(schema: Schema, value: unknown, path: string, old: unknown):
   if (Array.isArray(value)) checkList(schema, value, path, old, result);
   checkEnum(schema, value, path, result);
   if (isObject(value)) checkObject(schema, value, path, old, result);
-  result.matches += 1;
+  result.matchCount += 1;
   return result;
 }
 
@@ -94,7 +94,7 @@ function typeInvalid(path: string, expected: string, actual: string): FieldError
   };
 }
 
-function invalid(path: string, value: unknown, detail: string): FieldError {
+function invalidValueError(path: string, value: unknown, detail: string): FieldError {
   return fieldErrors.invalid(displayPath(path), value, `${path} in body ${detail}`);
 }
 
@@ -112,7 +112,7 @@ function compositeError(path: string, detail: string): FieldError {
 
 function mergeResult(result: Result, nestedResult: Result): void {
   result.errors.push(...nestedResult.errors);
-  result.matches += nestedResult.matches;
+  result.matchCount += nestedResult.matchCount;
 }
 
 /** Checks anyOf, oneOf, allOf and not. Like in Kubernetes, unchanged values are checked too. */
@@ -132,8 +132,8 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     const valid = results.filter((outcome) => outcome.errors.length === 0);
     const [firstValid] = valid;
     if (valid.length !== 1) {
-      const many = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
-      errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${many}`));
+      const countText = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
+      errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${countText}`));
     }
     if (firstValid === undefined) mergeResult(result, bestMatch(results));
     else if (valid.length === 1) mergeResult(result, firstValid);
@@ -142,8 +142,8 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     const results = allOf.map((branch) => checkValue(branch, value, path, undefined));
     for (const outcome of results) mergeResult(result, outcome);
     const failureCount = results.filter((outcome) => outcome.errors.length > 0).length;
-    const none = failureCount === results.length ? '. None validated' : '';
-    if (failureCount > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${none}`));
+    const suffix = failureCount === results.length ? '. None validated' : '';
+    if (failureCount > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${suffix}`));
   }
   if (not !== undefined && checkValue(not, value, path, undefined).errors.length === 0)
     errors.push(compositeError(path, 'must not validate the schema (not)'));
@@ -151,8 +151,8 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
 
 function bestMatch(results: readonly Result[]): Result {
   return results.reduce(
-    (best, outcome) => (outcome.matches > best.matches ? outcome : best),
-    results[0] ?? { errors: [], matches: 0 },
+    (best, outcome) => (outcome.matchCount > best.matchCount ? outcome : best),
+    results[0] ?? { errors: [], matchCount: 0 },
   );
 }
 
@@ -162,20 +162,20 @@ function checkString(schema: Schema, text: string, path: string, { errors }: Res
   if (maxLength !== undefined && length > maxLength)
     errors.push(fieldErrors.tooLong(displayPath(path), maxLength));
   else if (minLength !== undefined && length < minLength)
-    errors.push(invalid(path, text, `should be at least ${minLength} chars long`));
+    errors.push(invalidValueError(path, text, `should be at least ${minLength} chars long`));
   else if (pattern !== undefined && pattern !== '' && !compilePattern(pattern).test(text))
-    errors.push(invalid(path, text, `should match '${pattern}'`));
-  if (format !== undefined && !isOfFormat(format, text)) errors.push(typeInvalid(path, format, text));
+    errors.push(invalidValueError(path, text, `should match '${pattern}'`));
+  if (format !== undefined && !matchesFormat(format, text)) errors.push(typeInvalid(path, format, text));
 }
 
 function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: Result): void {
   const { multipleOf, maximum, minimum, exclusiveMaximum = false, exclusiveMinimum = false } = schema;
   const formatLimit = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : formatGoFloat(limit));
   if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf))
-    errors.push(invalid(path, value, `should be a multiple of ${formatLimit(multipleOf)}`));
+    errors.push(invalidValueError(path, value, `should be a multiple of ${formatLimit(multipleOf)}`));
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))
     errors.push(
-      invalid(
+      invalidValueError(
         path,
         value,
         `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${formatLimit(minimum)}`,
@@ -183,7 +183,7 @@ function checkNumber(schema: Schema, value: number | bigint, path: string, { err
     );
   if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
     errors.push(
-      invalid(
+      invalidValueError(
         path,
         value,
         `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${formatLimit(maximum)}`,
@@ -204,13 +204,13 @@ function checkList(
   old: unknown,
   result: Result,
 ): void {
-  const items = itemsOf(schema);
-  if (items !== undefined)
+  const itemSchema = itemsOf(schema);
+  if (itemSchema !== undefined)
     for (const [at, item] of list.entries())
-      mergeResult(result, checkValue(items, item, `${path}[${at}]`, oldItem(schema, old, item)));
+      mergeResult(result, checkValue(itemSchema, item, `${path}[${at}]`, findOldItem(schema, old, item)));
   const { minItems, maxItems } = schema;
   if (minItems !== undefined && list.length < minItems)
-    result.errors.push(invalid(path, list.length, `should have at least ${minItems} items`));
+    result.errors.push(invalidValueError(path, list.length, `should have at least ${minItems} items`));
   if (maxItems !== undefined && list.length > maxItems)
     result.errors.push(fieldErrors.tooMany(displayPath(path), list.length, maxItems));
 }
@@ -227,7 +227,7 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
   const { minProperties, maxProperties, required = [] } = schema;
   const propertyCount = Object.keys(object).length;
   if (minProperties !== undefined && propertyCount < minProperties)
-    errors.push(invalid(path, propertyCount, `should have at least ${minProperties} properties`));
+    errors.push(invalidValueError(path, propertyCount, `should have at least ${minProperties} properties`));
   if (maxProperties !== undefined && propertyCount > maxProperties)
     errors.push(fieldErrors.tooMany(displayPath(path), propertyCount, maxProperties));
   const fieldPath = (name: string) => (path === '' ? name : `${path}.${name}`);

@@ -1,7 +1,7 @@
 import { goQuote } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
 import { labelValue, qualifiedName } from '../validate/formats.js';
-import { int64Of, matchesAll, type Requirement } from './selectors.js';
+import { parseInt64, matchesAll, type Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
 type TokenType =
@@ -90,13 +90,13 @@ class Parser {
 
   requirement(): Requirement {
     let nextToken = this.take();
-    const negated = nextToken.type === '!';
-    if (negated) nextToken = this.take();
+    const isNegated = nextToken.type === '!';
+    if (isNegated) nextToken = this.take();
     if (nextToken.type !== 'identifier') throw parseError(`${foundText(nextToken)}, expected: identifier`);
     const key = nextToken.text;
     assertKey(key);
     const tokenAfterKey = this.peek();
-    if (negated) return { key, operator: 'DoesNotExist', values: [] };
+    if (isNegated) return { key, operator: 'DoesNotExist', values: [] };
     if (tokenAfterKey.type === 'end' || tokenAfterKey.type === ',') return { key, operator: 'Exists', values: [] };
     const token = this.take(true);
     const operator = operators[token.type];
@@ -147,13 +147,13 @@ function assertKey(key: string): void {
 
 function assertValues(key: string, operator: Requirement['operator'], values: readonly string[]): void {
   const errors = values.toSorted().flatMap((value, at) => {
-    const invalid = `Invalid value: ${goQuote(value)}`;
+    const messagePrefix = `Invalid value: ${goQuote(value)}`;
     const detail = labelValue(value).join('; ');
     return [
-      ...((operator === 'Gt' || operator === 'Lt') && int64Of(value) === undefined
-        ? [`values[${at}]: ${invalid}: for 'Gt', 'Lt' operators, the value must be an integer`]
+      ...((operator === 'Gt' || operator === 'Lt') && parseInt64(value) === undefined
+        ? [`values[${at}]: ${messagePrefix}: for 'Gt', 'Lt' operators, the value must be an integer`]
         : []),
-      ...(detail === '' ? [] : [`values[${at}][${key}]: ${invalid}: ${detail}`]),
+      ...(detail === '' ? [] : [`values[${at}][${key}]: ${messagePrefix}: ${detail}`]),
     ];
   });
   if (errors.length > 0) throw parseError(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`);
@@ -167,7 +167,7 @@ function tokenize(text: string): Token[] {
 }
 
 /** Parses a selector once, to test many sets of labels. */
-export function labelMatcher(text: string): (labels: Readonly<Record<string, string>>) => boolean {
+export function createLabelMatcher(text: string): (labels: Readonly<Record<string, string>>) => boolean {
   const requirements = parseLabelSelector(text);
   return (labels) => matchesAll(requirements, labels);
 }

@@ -5,11 +5,11 @@ export type NodeMatcher = (node: Node) => boolean;
 
 /** A node matches if it fulfils all requirements of a term. An empty term matches no node. */
 export function compileNodeTerm(term: NodeSelectorTerm): NodeMatcher {
-  const labels = requirementsOf({ matchExpressions: term.matchExpressions ?? [] }) ?? [];
+  const labelRequirements = requirementsOf({ matchExpressions: term.matchExpressions ?? [] }) ?? [];
   const fieldRequirements = requirementsOf({ matchExpressions: term.matchFields ?? [] }) ?? [];
-  if (labels.length + fieldRequirements.length === 0) return () => false;
+  if (labelRequirements.length + fieldRequirements.length === 0) return () => false;
   return ({ metadata }) =>
-    matchesAll(labels, metadata.labels) &&
+    matchesAll(labelRequirements, metadata.labels) &&
     (fieldRequirements.length === 0 || matchesAll(fieldRequirements, { 'metadata.name': metadata.name }));
 }
 

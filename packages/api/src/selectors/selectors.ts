@@ -66,10 +66,10 @@ function parseOperator(text: string): Requirement['operator'] {
 }
 
 export function matchesAll(requirements: readonly Requirement[], labels: Labels): boolean {
-  return requirements.every((requirement) => matchesOne(requirement, getField(labels, requirement.key)));
+  return requirements.every((requirement) => matchesRequirement(requirement, getField(labels, requirement.key)));
 }
 
-function matchesOne({ operator, values }: Requirement, value: string | undefined): boolean {
+function matchesRequirement({ operator, values }: Requirement, value: string | undefined): boolean {
   switch (operator) {
     case 'In':
       return value !== undefined && values.includes(value);
@@ -81,7 +81,7 @@ function matchesOne({ operator, values }: Requirement, value: string | undefined
       return value === undefined;
     case 'Gt':
     case 'Lt': {
-      const [actual, limit] = [int64Of(value), int64Of(values[0])];
+      const [actual, limit] = [parseInt64(value), parseInt64(values[0])];
       return (
         actual !== undefined && limit !== undefined && (operator === 'Gt' ? actual > limit : actual < limit)
       );
@@ -91,7 +91,7 @@ function matchesOne({ operator, values }: Requirement, value: string | undefined
   }
 }
 
-export function int64Of(text = ''): bigint | undefined {
+export function parseInt64(text = ''): bigint | undefined {
   if (!/^[-+]?0*\d{1,19}$/.test(text)) return undefined;
   const value = BigInt(text);
   return BigInt.asIntN(64, value) === value ? value : undefined;

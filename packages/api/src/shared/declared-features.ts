@@ -17,7 +17,7 @@ export function declaredFeaturesOf(cluster: Versioned): Pick<NodeStatus, 'declar
   return { declaredFeatures: kubeletFeatures.filter((name) => hasFeature(cluster, name)) };
 }
 
-export function mayRestartAll({ spec }: Pod): boolean {
+export function hasRestartAllRule({ spec }: Pod): boolean {
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(({ restartPolicyRules }) =>
     restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
   );

@@ -13,4 +13,4 @@ export function hasForeignKubelet({ status }: Node): boolean {
  * `kubelab join-command` writes this ConfigMap. Nodes without a pod CIDR get a subnet of the ConfigMap's
  * `podRange` (docs/tasks/upstream-kubelet.md).
  */
-export const joinConfig = { namespace: 'kube-system', name: 'kubelab-join' } as const;
+export const joinConfigMap = { namespace: 'kube-system', name: 'kubelab-join' } as const;

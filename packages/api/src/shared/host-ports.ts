@@ -9,7 +9,7 @@ export interface HostPort {
 }
 
 const wildcardAddress = '0.0.0.0';
-const none: readonly never[] = [];
+const noPorts: readonly never[] = [];
 
 /** Returns the host ports of a pod's containers and sidecars. */
 export function hostPortsOf(pod: Pod): readonly HostPort[] {
@@ -23,7 +23,7 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
       hostPorts.push({ ip: hostIP === '' || hostIP === '::' ? wildcardAddress : hostIP, protocol, port: hostPort });
     }
   }
-  return hostPorts ?? none;
+  return hostPorts ?? noPorts;
 }
 
 /** Whether a requested port is already in use, with the same protocol and an overlapping address. */

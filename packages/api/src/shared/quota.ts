@@ -183,12 +183,12 @@ function serviceUsage({ spec }: Service): Resources {
   const ports = spec?.ports ?? [];
   const explicitNodePorts = ports.filter((port) => (port.nodePort ?? 0) !== 0).length;
   const loadBalancerPorts = spec?.allocateLoadBalancerNodePorts === false ? explicitNodePorts : ports.length;
-  const isBalancer = spec?.type === 'LoadBalancer';
-  const nodePorts = spec?.type === 'NodePort' ? ports.length : isBalancer ? loadBalancerPorts : 0;
+  const isLoadBalancer = spec?.type === 'LoadBalancer';
+  const nodePorts = spec?.type === 'NodePort' ? ports.length : isLoadBalancer ? loadBalancerPorts : 0;
   return {
     services: '1',
     'services.nodeports': String(nodePorts),
-    'services.loadbalancers': isBalancer ? '1' : '0',
+    'services.loadbalancers': isLoadBalancer ? '1' : '0',
   };
 }
 

@@ -19,7 +19,7 @@ export function storeRecord(minor: number): string {
  * Returns the Kubernetes minor version in the record. Throws NewerFormatError if the record's format is newer
  * than this release supports. `storeName` appears in the error message.
  */
-export function minorInRecord(storeName: string, value: Uint8Array | undefined): number {
+export function kubernetesMinorInRecord(storeName: string, value: Uint8Array | undefined): number {
   try {
     const minor = value && decodeDocument(storeName, value, latestFormat).kubernetesMinor;
     return typeof minor === 'number' ? minor : oldestVersion.minor;

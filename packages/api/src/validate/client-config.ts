@@ -36,15 +36,15 @@ function urlErrors(text: string, field: string): FieldError[] {
   );
   const [, scheme = '', authority = '', query = '', fragment = ''] = parts ?? [];
   const atSignIndex = authority.lastIndexOf('@');
-  const invalid = (value: string, detail: string) => fieldErrors.invalid(field, value, detail);
+  const invalidError = (value: string, detail: string) => fieldErrors.invalid(field, value, detail);
   return [
     ...(scheme.toLowerCase() === 'https'
       ? []
-      : [invalid(scheme, `'https' is the only allowed URL scheme${formatHint}`)]),
-    ...(authority.slice(atSignIndex + 1) === '' ? [invalid('', `host must be specified${formatHint}`)] : []),
-    ...(atSignIndex < 0 ? [] : [invalid(authority.slice(0, atSignIndex), 'user information is not permitted in the URL')]),
-    ...(fragment === '' ? [] : [invalid(fragment, 'fragments are not permitted in the URL')]),
-    ...(query === '' ? [] : [invalid(query, 'query parameters are not permitted in the URL')]),
+      : [invalidError(scheme, `'https' is the only allowed URL scheme${formatHint}`)]),
+    ...(authority.slice(atSignIndex + 1) === '' ? [invalidError('', `host must be specified${formatHint}`)] : []),
+    ...(atSignIndex < 0 ? [] : [invalidError(authority.slice(0, atSignIndex), 'user information is not permitted in the URL')]),
+    ...(fragment === '' ? [] : [invalidError(fragment, 'fragments are not permitted in the URL')]),
+    ...(query === '' ? [] : [invalidError(query, 'query parameters are not permitted in the URL')]),
   ];
 }
 
@@ -65,16 +65,16 @@ function serviceErrors(service: ClientConfig['service'], field: string): FieldEr
       fieldErrors.invalid(`${field}.port`, port, 'port is not valid: must be between 1 and 65535, inclusive'),
     );
   if (path === '' || path === '/') return errors;
-  const invalid = (detail: string) => void errors.push(fieldErrors.invalid(`${field}.path`, path, detail));
+  const reportInvalidPath = (detail: string) => void errors.push(fieldErrors.invalid(`${field}.path`, path, detail));
   if (path === '//') {
-    invalid('segment[0] may not be empty');
+    reportInvalidPath('segment[0] may not be empty');
     return errors;
   }
-  if (!path.startsWith('/')) invalid("must start with a '/'");
+  if (!path.startsWith('/')) reportInvalidPath("must start with a '/'");
   for (const [at, segment] of path.slice(1).replace(/\/$/, '').split('/').entries())
     if (errors.length >= errorsMax) break;
-    else if (segment === '') invalid(`segment[${at}] may not be empty`);
-    else for (const detail of dnsSubdomain(segment)) invalid(`segment[${at}]: ${detail}`);
+    else if (segment === '') reportInvalidPath(`segment[${at}] may not be empty`);
+    else for (const detail of dnsSubdomain(segment)) reportInvalidPath(`segment[${at}]: ${detail}`);
   return errors;
 }
 

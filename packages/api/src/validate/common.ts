@@ -23,14 +23,14 @@ export function collectErrors<T>(
   return cursor.errors;
 }
 
-export function nameDetails(rule: NameRule, name: string): string[] {
+export function nameFormatMessages(rule: NameRule, name: string): string[] {
   return nameFormats[rule](name);
 }
 
 /** An absent name is an error. */
 export function nameErrors(rule: NameRule, field: string, name: string | undefined): FieldError[] {
   if (name === undefined || name === '') return [fieldErrors.required(field)];
-  return nameDetails(rule, name).map((detail) => fieldErrors.invalid(field, name, detail));
+  return nameFormatMessages(rule, name).map((detail) => fieldErrors.invalid(field, name, detail));
 }
 
 export function labelErrors(

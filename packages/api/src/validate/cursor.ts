@@ -16,7 +16,7 @@ type Item<T> = T extends readonly (infer I)[] ? I : never;
  */
 const errorCharactersMax = 4_000_000;
 const reportedCharacters = new WeakMap<FieldError[], number>();
-const none: readonly never[] = [];
+const noItems: readonly never[] = [];
 
 /**
  * A field of an object, with its path and value. Validators navigate from the root object to each field, and
@@ -82,25 +82,25 @@ export class Cursor<T> {
   get path(): string {
     if (this.#pathOverride !== undefined) return `${this.#pathOverride.base?.path ?? ''}${this.#pathOverride.suffix}`;
     if (this.#parent === undefined) return '';
-    const outer = this.#parent.path;
+    const parentPath = this.#parent.path;
     if (typeof this.#pathSegment === 'number' || this.#parent.#type()?.is === 'map')
-      return `${outer}[${this.#pathSegment}]`;
-    return outer === '' ? this.#pathSegment : `${outer}.${this.#pathSegment}`;
+      return `${parentPath}[${this.#pathSegment}]`;
+    return parentPath === '' ? this.#pathSegment : `${parentPath}.${this.#pathSegment}`;
   }
 
   /** The value as Kubernetes prints it. */
   get printedValue(): unknown {
-    const outer = this.#parent === undefined ? undefined : this.#parent.#type();
-    if (this.value === undefined && outer?.is === 'object')
-      return unsetGoValue(outer.name, String(this.#pathSegment));
+    const parentType = this.#parent === undefined ? undefined : this.#parent.#type();
+    if (this.value === undefined && parentType?.is === 'object')
+      return unsetGoValue(parentType.name, String(this.#pathSegment));
     return toGoValue(this.#type(), this.value);
   }
 
   #type(): FieldType | undefined {
     if (this.#parent === undefined) return { is: 'object', name: String(this.#pathSegment) };
-    const outer = this.#parent.#type();
-    if (outer === undefined || outer.is === 'scalar') return undefined;
-    return outer.is === 'object' ? objectType(outer.name).get(String(this.#pathSegment))?.type : outer.of;
+    const parentType = this.#parent.#type();
+    if (parentType === undefined || parentType.is === 'scalar') return undefined;
+    return parentType.is === 'object' ? objectType(parentType.name).get(String(this.#pathSegment))?.type : parentType.of;
   }
 
   /** Returns the cursor of a field, whether or not it is set. */
@@ -119,7 +119,7 @@ export class Cursor<T> {
    * Returns the cursor of a required field. If the field is absent, an empty string or an empty list, reports
    * "Required value" and returns undefined.
    */
-  need<K extends keyof T & string>(name: K, detail = ''): Cursor<Present<T, K>> | undefined {
+  requireField<K extends keyof T & string>(name: K, detail = ''): Cursor<Present<T, K>> | undefined {
     const field = this.at(name);
     const { value } = field;
     if (value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)) return field;
@@ -129,16 +129,16 @@ export class Cursor<T> {
 
   /** Returns the items of the list in a field. */
   itemsAt<K extends keyof T & string>(name: K): readonly Cursor<Item<Present<T, K>>>[] {
-    return this.ifSet(name)?.items() ?? none;
+    return this.ifSet(name)?.items() ?? noItems;
   }
 
   items(): readonly Cursor<Item<T>>[] {
-    return Array.isArray(this.value) ? this.value.map((item, at) => new Cursor(item, at, this)) : none;
+    return Array.isArray(this.value) ? this.value.map((item, at) => new Cursor(item, at, this)) : noItems;
   }
 
   /** Returns the keys and values of a map. Both have the path of the entry. */
   entries<V>(this: Cursor<Record<string, V>>): readonly (readonly [Cursor<string>, Cursor<V>])[] {
-    if (this.value === undefined) return none;
+    if (this.value === undefined) return noItems;
     return Object.entries(this.value).map(([key, value]) => [
       new Cursor(key, key, this),
       new Cursor(value, key, this),
@@ -223,8 +223,8 @@ export class Cursor<T> {
   #enumValues(): readonly string[] {
     const parent = this.#parent;
     if (parent !== undefined && typeof this.#pathSegment === 'number') return parent.#enumValues();
-    const outer = parent === undefined ? undefined : parent.#type();
-    const values = outer?.is === 'object' ? rulesOf(outer.name).enums[this.#pathSegment] : undefined;
+    const parentType = parent === undefined ? undefined : parent.#type();
+    const values = parentType?.is === 'object' ? rulesOf(parentType.name).enums[this.#pathSegment] : undefined;
     if (values === undefined) throw new Error(`rules/ has no enum for ${this.path}`);
     return values;
   }

@@ -1,8 +1,8 @@
 /** Checks the format of a string. Returns Kubernetes' error messages, or none if the string is valid. */
 export type Format = (text: string) => string[];
 
-const labelForm = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
-const subdomainForm = `${labelForm}(\\.${labelForm})*`;
+const labelPattern = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
+const subdomainForm = `${labelPattern}(\\.${labelPattern})*`;
 const alphanumericEndsText = 'and must start and end with an alphanumeric character';
 
 /** A format that a regular expression defines. The message has the rule, the examples and the expression. */
@@ -13,13 +13,13 @@ export function regexFormat(
   lengthMax = Number.POSITIVE_INFINITY,
 ): Format {
   const regex = new RegExp(`^(?:${pattern})$`);
-  const listed = examples.map((example) => `'${example}', `).join(' or ');
-  const message = `${rule} (${listed === '' ? '' : `e.g. ${listed}`}regex used for validation is '${pattern}')`;
+  const exampleList = examples.map((example) => `'${example}', `).join(' or ');
+  const message = `${rule} (${exampleList === '' ? '' : `e.g. ${exampleList}`}regex used for validation is '${pattern}')`;
   return (text) => {
-    const matches = regex.test(text);
+    const isMatch = regex.test(text);
     const details =
-      (matches ? text.length : Buffer.byteLength(text)) > lengthMax ? [tooLongText(lengthMax)] : [];
-    if (!matches) details.push(message);
+      (isMatch ? text.length : Buffer.byteLength(text)) > lengthMax ? [tooLongText(lengthMax)] : [];
+    if (!isMatch) details.push(message);
     return details;
   };
 }
@@ -38,7 +38,7 @@ export const dnsSubdomain = regexFormat(
 );
 
 const undottedLabel = regexFormat(
-  labelForm,
+  labelPattern,
   `a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', ${alphanumericEndsText}`,
   ['my-name', '123-abc'],
   63,
@@ -77,16 +77,16 @@ export const searchDomain = regexFormat(
 
 export const pathSegment: Format = (name) => {
   if (name === '.' || name === '..') return [`may not be '${name}'`];
-  return ['/', '%'].filter((letter) => name.includes(letter)).map((letter) => `may not contain '${letter}'`);
+  return ['/', '%'].filter((character) => name.includes(character)).map((character) => `may not contain '${character}'`);
 };
 
-const nameForm = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
-const nameText = `consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEndsText}`;
-const namePart = regexFormat(nameForm, `must ${nameText}`, ['MyName', 'my.name', '123-abc'], 63);
+const namePattern = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
+const nameRuleText = `consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEndsText}`;
+const namePartFormat = regexFormat(namePattern, `must ${nameRuleText}`, ['MyName', 'my.name', '123-abc'], 63);
 
 export const labelValue = regexFormat(
-  `(${nameForm})?`,
-  `a valid label must be an empty string or ${nameText}`,
+  `(${namePattern})?`,
+  `a valid label must be an empty string or ${nameRuleText}`,
   ['MyValue', 'my_value', '12345'],
   63,
 );
@@ -95,7 +95,7 @@ export const labelValue = regexFormat(
 export const qualifiedName: Format = (key) => {
   const slash = key.indexOf('/');
   const name = key.slice(slash + 1);
-  const nameErrors = namePart(name);
+  const nameErrors = namePartFormat(name);
   const prefixErrors = slash < 0 ? [] : dnsSubdomain(key.slice(0, slash));
   if (nameErrors.length + prefixErrors.length === 0) return nameErrors;
   if (name.includes('/'))
@@ -110,7 +110,7 @@ export const qualifiedName: Format = (key) => {
   ];
 };
 
-const keyCharacters = regexFormat(
+const configKeyCharacters = regexFormat(
   '[-._a-zA-Z0-9]+',
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
   ['key.name', 'KEY_NAME', 'key-name'],
@@ -120,7 +120,7 @@ const keyCharacters = regexFormat(
 /** A key of a ConfigMap or Secret, which may become the name of a file. */
 export const configKey: Format = (key) => {
   if (key === '.' || key === '..') return [`must not be '${key}'`];
-  return key.startsWith('..') ? [...keyCharacters(key), "must not start with '..'"] : keyCharacters(key);
+  return key.startsWith('..') ? [...configKeyCharacters(key), "must not start with '..'"] : configKeyCharacters(key);
 };
 
 const portNameRules: readonly (readonly [RegExp, string])[] = [
@@ -142,7 +142,7 @@ export const withoutBacksteps: Format = (path) =>
 export const descendingPath: Format = (path) =>
   path.startsWith('/') ? ['must be a relative path', ...withoutBacksteps(path)] : withoutBacksteps(path);
 
-export function inAnyCase(format: Format): Format {
+export function caseInsensitive(format: Format): Format {
   return (text) => format(text.toLowerCase());
 }
 

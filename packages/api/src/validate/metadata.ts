@@ -10,7 +10,7 @@ const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
 
 export function checkMetadata(metadata: Cursor<ObjectMeta>, nameFormat: Format): void {
   metadata.ifSet('generateName')?.checkFormat(asPrefix(nameFormat));
-  metadata.need('name', 'name or generateName is required')?.checkFormat(nameFormat);
+  metadata.requireField('name', 'name or generateName is required')?.checkFormat(nameFormat);
   metadata.nonNegative('generation');
   checkLabelsAndAnnotations(metadata);
   metadata.ifSet('ownerReferences')?.check(checkOwners);
@@ -89,8 +89,8 @@ export function checkConditions(conditions: Cursor<Condition[]>): void {
     condition.at('type').checkFormat(qualifiedName);
     condition.at('status').oneOf(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');
-    condition.need('lastTransitionTime');
-    condition.need('reason')?.checkFormat(reasonFormat);
+    condition.requireField('lastTransitionTime');
+    condition.requireField('reason')?.checkFormat(reasonFormat);
     condition.at('reason').maxBytes(1024);
     condition.at('message').maxBytes(32 * 1024);
   }

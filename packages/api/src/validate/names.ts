@@ -1,5 +1,5 @@
 import type { Cursor } from './cursor.js';
-import { dnsSubdomain, type Format, inAnyCase, regexFormat } from './formats.js';
+import { dnsSubdomain, type Format, caseInsensitive, regexFormat } from './formats.js';
 
 const urlPath = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
 
@@ -18,7 +18,7 @@ export function checkDomainPath(name: Cursor<string>): void {
 export function checkDriverName(name: Cursor<string>): void {
   if (name.text === '') name.required();
   name.maxBytes(63);
-  name.checkFormat(inAnyCase(dnsSubdomain));
+  name.checkFormat(caseInsensitive(dnsSubdomain));
 }
 
 /**

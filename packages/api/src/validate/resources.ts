@@ -35,7 +35,7 @@ export function isNativeResource(name: string): boolean {
 }
 
 /** Resources of device plugins, such as `example.com/gpu`. */
-function isExtended(name: string): boolean {
+function isExtendedResource(name: string): boolean {
   return (
     !isNativeResource(name) && !name.startsWith('requests.') && qualifiedName(`requests.${name}`).length === 0
   );
@@ -68,7 +68,7 @@ export const containerResourceFormat: Format = (name) => {
   if (containerResourceNames.includes(name)) return [];
   const details = resourceName(name);
   if (!name.includes('/') && !isHugePage(name)) details.push('must be a standard resource for containers');
-  if (!isNativeResource(name) && !isExtended(name))
+  if (!isNativeResource(name) && !isExtendedResource(name))
     details.push("doesn't follow extended resource name standard");
   return details;
 };
@@ -79,7 +79,7 @@ export const positiveAmount: Format = (amount) => (nanosOf(amount) > 0n ? [] : [
 
 export function checkAmount(name: string, amount: Cursor<string>): void {
   amount.checkFormat(nonNegativeAmount);
-  if ((objectCountResources.includes(name) || isExtended(name)) && isFractional(amount.text))
+  if ((objectCountResources.includes(name) || isExtendedResource(name)) && isFractional(amount.text))
     amount.invalid('must be an integer');
 }
 
@@ -105,13 +105,13 @@ export function checkRequirements(
 
 function checkRequest(resources: Cursor<ResourceRequirements>, name: string, request: string): void {
   const limit = getField(resources.fields.limits, name);
-  const order = compareQuantities(request, limit ?? request);
+  const comparison = compareQuantities(request, limit ?? request);
   if (canOvercommit(name)) {
-    if (order > 0)
+    if (comparison > 0)
       resources.at('requests').invalid(`must be less than or equal to ${name} limit of ${limit}`, request);
   } else if (limit === undefined)
     resources.at('limits').required('Limit must be set for non overcommitable resources');
-  else if (order !== 0)
+  else if (comparison !== 0)
     resources.at('requests').invalid(`must be equal to ${name} limit of ${limit}`, request);
 }
 

@@ -8,7 +8,7 @@ import type { Cursor } from './cursor.js';
 import { dnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
-export const notAnOperator = 'not a valid selector operator';
+export const invalidOperatorText = 'not a valid selector operator';
 
 /** Returns whether the selector is valid. */
 export function checkSelector(selector: Cursor<LabelSelector>): boolean {
@@ -25,16 +25,16 @@ export function checkSelector(selector: Cursor<LabelSelector>): boolean {
 export function checkOperator(requirement: Cursor<LabelSelectorRequirement>): void {
   const { operator } = requirement.fields;
   if (operator === 'In' || operator === 'NotIn')
-    requirement.need('values', "must be specified when `operator` is 'In' or 'NotIn'");
+    requirement.requireField('values', "must be specified when `operator` is 'In' or 'NotIn'");
   else if (operator === 'Exists' || operator === 'DoesNotExist')
     requirement
       .ifSet('values')
       ?.forbidden("may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
-  else requirement.at('operator').invalid(notAnOperator);
+  else requirement.at('operator').invalid(invalidOperatorText);
 }
 
 export function checkNodeSelector(selector: Cursor<NodeSelector>): void {
-  selector.need('nodeSelectorTerms', 'must have at least one node selector term');
+  selector.requireField('nodeSelectorTerms', 'must have at least one node selector term');
   for (const term of selector.itemsAt('nodeSelectorTerms')) checkNodeTerm(term, labelValue);
 }
 
@@ -49,7 +49,7 @@ export function checkNodeTerm(term: Cursor<NodeSelectorTerm>, valueFormat: Forma
   }
   for (const requirement of term.itemsAt('matchFields')) {
     const [operator, values] = [requirement.at('operator'), requirement.at('values')];
-    if (!['In', 'NotIn'].includes(operator.text)) operator.invalid(notAnOperator);
+    if (!['In', 'NotIn'].includes(operator.text)) operator.invalid(invalidOperatorText);
     else if (values.length !== 1)
       values.required("must be only one value when `operator` is 'In' or 'NotIn' for node field selector");
     if (requirement.fields.key !== 'metadata.name')

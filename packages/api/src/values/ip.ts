@@ -15,11 +15,11 @@ export interface Cidr {
 
 const widths = { 4: 32, 6: 128 } as const;
 const octetPattern = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
-const ipv4 = new RegExp(`^${octetPattern}(\\.${octetPattern}){3}$`);
+const ipv4Pattern = new RegExp(`^${octetPattern}(\\.${octetPattern}){3}$`);
 
 /** Returns 4 or 6, or 0 if the text is not an IP address. */
 export function isIP(text: string): 0 | 4 | 6 {
-  if (ipv4.test(text)) return 4;
+  if (ipv4Pattern.test(text)) return 4;
   return isIpv6(text) ? 6 : 0;
 }
 
@@ -29,10 +29,10 @@ function isIpv6(text: string): boolean {
   const groups = halves.map((half) => (half === '' ? [] : half.split(':')));
   const trailingGroups = groups.at(-1) ?? [];
   const tail = trailingGroups.at(-1) ?? '';
-  const mapped = tail.includes('.');
-  if (mapped && !ipv4.test(tail)) return false;
-  const hexGroups = groups.flat().slice(0, mapped ? -1 : undefined);
-  const groupCount = hexGroups.length + (mapped ? 2 : 0);
+  const hasIpv4Tail = tail.includes('.');
+  if (hasIpv4Tail && !ipv4Pattern.test(tail)) return false;
+  const hexGroups = groups.flat().slice(0, hasIpv4Tail ? -1 : undefined);
+  const groupCount = hexGroups.length + (hasIpv4Tail ? 2 : 0);
   const whole = halves.length === 1 ? groupCount === 8 : groupCount <= 7;
   return whole && hexGroups.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group));
 }
@@ -120,7 +120,7 @@ export function addressInCidr(cidr: Cidr, index: number): string | undefined {
  * an IP address is returned unchanged.
  */
 export function standardIp(text: string): string {
-  if (ipv4.test(text)) return text;
+  if (ipv4Pattern.test(text)) return text;
   const address = parseIp(text.replace(/\b0+(?=[\da-f])/gi, ''));
   if (address === undefined) return text;
   const isMapped = address.bits >> 32n === 0xffffn;

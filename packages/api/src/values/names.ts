@@ -33,8 +33,8 @@ export function formatAge(ms: number): string {
   const hours = Math.floor(minutes / 60);
   const days = Math.floor(hours / 24);
   const years = Math.floor(days / 365);
-  const twoUnits = (large: number, unit: string, remainder: number, remainderUnit: string) =>
-    remainder === 0 ? `${large}${unit}` : `${large}${unit}${remainder}${remainderUnit}`;
+  const twoUnits = (count: number, unit: string, remainder: number, remainderUnit: string) =>
+    remainder === 0 ? `${count}${unit}` : `${count}${unit}${remainder}${remainderUnit}`;
   if (seconds < 120) return `${seconds}s`;
   if (minutes < 10) return twoUnits(minutes, 'm', seconds % 60, 's');
   if (hours < 3) return `${minutes}m`;
@@ -45,7 +45,7 @@ export function formatAge(ms: number): string {
   return years < 8 ? twoUnits(years, 'y', days % 365, 'd') : `${years}y`;
 }
 
-let latest = { second: Number.NaN, text: '' };
+let cachedTimestamp = { second: Number.NaN, text: '' };
 
 /**
  * Formats a time like metav1.Time: RFC 3339 in whole seconds. Caches the last result, because most calls are
@@ -53,8 +53,8 @@ let latest = { second: Number.NaN, text: '' };
  */
 export function timestamp(ms: number): string {
   const second = Math.floor(ms / 1_000);
-  if (second !== latest.second) latest = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
-  return latest.text;
+  if (second !== cachedTimestamp.second) cachedTimestamp = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
+  return cachedTimestamp.text;
 }
 
 /** Formats a time like metav1.MicroTime, with six decimals. */

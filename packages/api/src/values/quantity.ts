@@ -9,9 +9,9 @@ export interface Quantity {
 const quantityPattern = /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
 /** Longer texts are rejected. */
 const textLengthMax = 64;
-const nano = 1_000_000_000n;
+const nanosPerUnit = 1_000_000_000n;
 /** Larger amounts with a binary suffix are reduced to 2^63 - 1 units. */
-const nanosMax = (2n ** 63n - 1n) * nano;
+const nanosMax = (2n ** 63n - 1n) * nanosPerUnit;
 const decimalExponents: Readonly<Record<string, number>> = {
   n: -9,
   u: -6,
@@ -81,9 +81,9 @@ export function compareQuantities(a: string, b: string): number {
  * `512`, `0.1Mi` -> `104857600m`.
  */
 function binaryQuantity(nanos: bigint): Quantity {
-  const isSmall = nanos > -1024n * nano && nanos < 1024n * nano;
-  if (isSmall || nanos % nano !== 0n) return { nanos: nanos, text: decimalText(nanos) };
-  let value = nanos / nano;
+  const isSmall = nanos > -1024n * nanosPerUnit && nanos < 1024n * nanosPerUnit;
+  if (isSmall || nanos % nanosPerUnit !== 0n) return { nanos: nanos, text: decimalText(nanos) };
+  let value = nanos / nanosPerUnit;
   let suffixIndex = -1;
   while (value % 1024n === 0n && suffixIndex < binarySuffixes.length - 1) {
     value /= 1024n;
@@ -137,7 +137,7 @@ function addSigned(a: string, b: string, sign: bigint): string {
 
 /** Rounds away from zero to a multiple of the unit: `100u` -> `1m`. */
 export function roundUp(text: string, unit: '1m' | '1'): string {
-  const stepNanos = unit === '1' ? nano : 1_000_000n;
+  const stepNanos = unit === '1' ? nanosPerUnit : 1_000_000n;
   const nanos = parseQuantity(text)?.nanos ?? 0n;
   if (nanos % stepNanos === 0n) return text;
   const rounded = (nanos / stepNanos + (nanos < 0n ? -1n : 1n)) * stepNanos;

@@ -56,9 +56,9 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
   };
   cache.set(key, { pattern: compiledPattern, size });
   cachedSize += size;
-  for (const [oldest, { size: freedSize }] of cache) {
+  for (const [oldestKey, { size: freedSize }] of cache) {
     if (cachedSize <= cachedSizeMax) break;
-    cache.delete(oldest);
+    cache.delete(oldestKey);
     cachedSize -= freedSize;
   }
   return compiledPattern;
@@ -88,9 +88,9 @@ export function programSize(source: string): number {
   // `before` is the total size of the earlier elements.
   const groups = [{ before: 0, last: 0 }];
   let group = { before: 0, last: 0 };
-  for (const [text, least, commaPart, most] of source.matchAll(tokenPattern)) {
-    if (least !== undefined) {
-      const copies = Number(most === undefined || most === '' ? least : most);
+  for (const [text, minCount, commaPart, maxCount] of source.matchAll(tokenPattern)) {
+    if (minCount !== undefined) {
+      const copies = Number(maxCount === undefined || maxCount === '' ? minCount : maxCount);
       group.last = group.last * Math.max(copies, 1) + (commaPart === undefined ? 0 : copies);
     } else if (text === '*' || text === '+' || text === '?') group.last += 1;
     else if (text.startsWith('(') && !text.endsWith(')')) {

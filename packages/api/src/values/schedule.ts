@@ -84,12 +84,12 @@ function parseRange(part: string, { min, max, names = [] }: Bounds) {
   const parseValue = (word: string) =>
     names.includes(word.toLowerCase()) ? min + names.indexOf(word.toLowerCase()) : parseNumber(word);
   const [range = '', stepText, extraStep] = part.split('/');
-  const [low = '', endText, extraEnd] = range.split('-');
-  const isWildcard = low === '*' || low === '?';
-  const first = isWildcard ? min : parseValue(low);
+  const [startText = '', endText, extraEnd] = range.split('-');
+  const isWildcard = startText === '*' || startText === '?';
+  const first = isWildcard ? min : parseValue(startText);
   if (!isWildcard && extraEnd !== undefined) throw rangeError('too many hyphens');
-  const isOpen = isWildcard || (endText === undefined && stepText !== undefined);
-  const last = isOpen ? max : parseValue(endText ?? low);
+  const isOpenEnded = isWildcard || (endText === undefined && stepText !== undefined);
+  const last = isOpenEnded ? max : parseValue(endText ?? startText);
   if (extraStep !== undefined) throw rangeError('too many slashes');
   const step = parseNumber(stepText ?? '1');
   if (first < min) throw rangeError(`beginning of range (${first}) below minimum (${min})`);

@@ -24,14 +24,14 @@ function isTimeZone(name: string): boolean {
     const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
     // Intl resolves an alias to another name, so an alias is checked against the usual capitalization
     // instead.
-    return timeZone === name || name.replace(/[a-z\d]+/gi, inIanaCase) === name;
+    return timeZone === name || name.replace(/[a-z\d]+/gi, toIanaCase) === name;
   } catch {
     return false; // Not in the database.
   }
 }
 
-function inIanaCase(word: string): string {
+function toIanaCase(word: string): string {
   const lowerCase = word.toLowerCase();
-  const irregular = irregularWords.find((candidate) => candidate.toLowerCase() === lowerCase);
-  return irregular ?? lowerCase.charAt(0).toUpperCase() + lowerCase.slice(1);
+  const irregularWord = irregularWords.find((candidate) => candidate.toLowerCase() === lowerCase);
+  return irregularWord ?? lowerCase.charAt(0).toUpperCase() + lowerCase.slice(1);
 }

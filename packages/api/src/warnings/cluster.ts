@@ -4,9 +4,9 @@ import type { Node, RuntimeClass, Secret, ServiceAccount } from '../generated/ty
 import { pemBlocks } from '../values/pem.js';
 import type { Warner } from './contract.js';
 import { cidrWarnings } from './network.js';
-import { labelWarnings } from './node-labels.js';
+import { deprecatedLabelWarnings } from './node-labels.js';
 
-const mountableKey = 'kubernetes.io/enforce-mountable-secrets';
+const mountableSecretsKey = 'kubernetes.io/enforce-mountable-secrets';
 
 export const nodeWarner: Warner<Node> = {
   *warnings(node) {
@@ -18,8 +18,8 @@ export const nodeWarner: Warner<Node> = {
 
 export const serviceAccountWarner: Warner<ServiceAccount> = {
   *warnings(serviceAccount, old) {
-    const annotation = serviceAccount.at('metadata').at('annotations').ifSet(mountableKey);
-    if (annotation && old?.metadata.annotations?.[mountableKey] === undefined)
+    const annotation = serviceAccount.at('metadata').at('annotations').ifSet(mountableSecretsKey);
+    if (annotation && old?.metadata.annotations?.[mountableSecretsKey] === undefined)
       yield `${annotation.path}: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets`;
   },
 };
@@ -28,25 +28,25 @@ export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
     const typesIn = (key: string) => pemBlocks(data?.[key] ?? '').map((block) => block.type);
-    const problem = missingCertificate(typesIn('tls.crt')) ?? missingKey(typesIn('tls.key'));
+    const problem = missingCertificateText(typesIn('tls.crt')) ?? missingKeyText(typesIn('tls.key'));
     if (problem !== undefined) yield `tls: ${problem}`;
   },
 };
 
-const isKey = (type: string) => type.endsWith('PRIVATE KEY');
+const isPrivateKey = (type: string) => type.endsWith('PRIVATE KEY');
 const skipped = (types: readonly string[]) =>
   `after skipping PEM blocks of the following types: [${types.join(' ')}]`;
 
-function missingCertificate(types: readonly string[]): string | undefined {
+function missingCertificateText(types: readonly string[]): string | undefined {
   if (types.includes('CERTIFICATE')) return undefined;
   if (types.length === 0) return 'failed to find any PEM data in certificate input';
-  return types.length === 1 && types.some(isKey)
+  return types.length === 1 && types.some(isPrivateKey)
     ? 'failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may have been switched'
     : `failed to find "CERTIFICATE" PEM block in certificate input ${skipped(types)}`;
 }
 
-function missingKey(types: readonly string[]): string | undefined {
-  if (types.some(isKey)) return undefined;
+function missingKeyText(types: readonly string[]): string | undefined {
+  if (types.some(isPrivateKey)) return undefined;
   if (types.length === 0) return 'failed to find any PEM data in key input';
   return types.join() === 'CERTIFICATE'
     ? 'found a certificate rather than a key in the PEM for the private key'
@@ -56,6 +56,6 @@ function missingKey(types: readonly string[]): string | undefined {
 export const runtimeClassWarner: Warner<RuntimeClass> = {
   warnings(runtimeClass) {
     const selector = runtimeClass.at('scheduling').at('nodeSelector');
-    return selector.entries().flatMap(([key]) => labelWarnings(key.reportedAt(selector), ''));
+    return selector.entries().flatMap(([key]) => deprecatedLabelWarnings(key.reportedAt(selector), ''));
   },
 };

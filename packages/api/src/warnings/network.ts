@@ -21,17 +21,17 @@ export function ipWarnings(address: Cursor<string>): string[] {
 export function cidrWarnings(range: Cursor<string>): string[] {
   const cidr = parseCidr(standardCidr(range.text));
   if (cidr === undefined) return [];
-  const network = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
+  const networkCidr = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
   const single = `${formatIp(cidr.address)}/${cidr.address.version === 4 ? 32 : 128}`;
   const messages: string[] = [];
   if (networkOf(cidr).bits !== cidr.address.bits)
     messages.push(
-      `CIDR value "${range.text}" is ambiguous in this context (should be "${network}" or "${single}"?)`,
+      `CIDR value "${range.text}" is ambiguous in this context (should be "${networkCidr}" or "${single}"?)`,
     );
   if (parseCidr(range.text)?.address.version !== cidr.address.version)
-    messages.push(`non-standard CIDR value "${range.text}" ${futureRejectionText}: use "${network}"`);
-  if (messages.length === 0 && range.text !== network)
-    messages.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${network}")`);
+    messages.push(`non-standard CIDR value "${range.text}" ${futureRejectionText}: use "${networkCidr}"`);
+  if (messages.length === 0 && range.text !== networkCidr)
+    messages.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${networkCidr}")`);
   return messages.map((text) => `${range.path}: ${text}`);
 }
 

@@ -14,14 +14,14 @@ function deprecationOf(key: string): string | undefined {
  * Returns an API warning if the key is a deprecated node label. `subject` is printed before the advice; pass
  * '' to omit it.
  */
-export function labelWarnings(key: Cursor<string>, subject = `${key.text} is `): string[] {
+export function deprecatedLabelWarnings(key: Cursor<string>, subject = `${key.text} is `): string[] {
   const advice = deprecationOf(key.text);
   return advice === undefined ? [] : [`${key.path}: ${subject}${advice}`];
 }
 
 export function* nodeTermWarnings(term: Cursor<NodeSelectorTerm>): Iterable<string> {
   for (const requirement of term.itemsAt('matchExpressions')) {
-    yield* labelWarnings(requirement.at('key'));
+    yield* deprecatedLabelWarnings(requirement.at('key'));
     for (const value of requirement.itemsAt('values'))
       for (const detail of labelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${detail}`;
   }

@@ -15,7 +15,7 @@ interface VolumeFile {
  */
 export function overlapWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): string[] {
   const warningsFor = (source: string, files: readonly VolumeFile[] = []) =>
-    overlaps(files.slice(0, filesMax)).map(
+    describeOverlaps(files.slice(0, filesMax)).map(
       (text) => `volume "${name}" (${source}): overlapping paths: ${text}`,
     );
   if (configMap) return warningsFor(`ConfigMap "${configMap.name}"`, configMap.items);
@@ -39,7 +39,7 @@ function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: Volume
     : withSource('DownwardAPI', downwardAPI?.items);
 }
 
-function overlaps(files: readonly VolumeFile[]): string[] {
+function describeOverlaps(files: readonly VolumeFile[]): string[] {
   const describe = ({ path, source }: VolumeFile) =>
     source === undefined ? `"${path}"` : `"${path}" (${source})`;
   const contains = ({ path }: VolumeFile, innerFile: VolumeFile) =>

@@ -10,7 +10,7 @@ import {
 import { allContainers } from '../validate/pod/containers.js';
 import { preferredTerms, requiredTerms } from '../validate/pod/scheduling.js';
 import { ipWarnings } from './network.js';
-import { labelWarnings, nodeTermWarnings } from './node-labels.js';
+import { deprecatedLabelWarnings, nodeTermWarnings } from './node-labels.js';
 import { overlapWarnings } from './overlaps.js';
 import { claimWarnings, fractionalByteWarnings, sourceWarnings } from './storage.js';
 
@@ -57,12 +57,12 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
 }
 
 function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
-  for (const [key] of spec.at('nodeSelector').entries()) yield* labelWarnings(key, '');
+  for (const [key] of spec.at('nodeSelector').entries()) yield* deprecatedLabelWarnings(key, '');
   const affinity = spec.at('affinity').at('nodeAffinity');
   for (const term of affinity.at(requiredTerms).itemsAt('nodeSelectorTerms')) yield* nodeTermWarnings(term);
   for (const term of affinity.itemsAt(preferredTerms)) yield* nodeTermWarnings(term.at('preference'));
   for (const constraint of spec.itemsAt('topologySpreadConstraints')) {
-    yield* labelWarnings(constraint.at('topologyKey'));
+    yield* deprecatedLabelWarnings(constraint.at('topologyKey'));
     if (!constraint.fields.labelSelector) yield `${constraint.path}.${nullSelectorText}`;
   }
 }

@@ -12,7 +12,7 @@ import type { StringMap } from '../validate/metadata.js';
 import { isFractional } from '../validate/resources.js';
 import { classAnnotation } from '../validate/storage/claim.js';
 import type { Warner } from './contract.js';
-import { labelWarnings, nodeTermWarnings } from './node-labels.js';
+import { deprecatedLabelWarnings, nodeTermWarnings } from './node-labels.js';
 
 const deprecatedSources = new Map([
   ['cephfs', 'v1.28, non-functional in v1.31+'],
@@ -82,5 +82,5 @@ export const storageClassWarner: Warner<StorageClass> = {
     storageClass
       .itemsAt('allowedTopologies')
       .flatMap((term) => term.itemsAt('matchLabelExpressions'))
-      .flatMap((expression) => labelWarnings(expression.at('key'), '')),
+      .flatMap((expression) => deprecatedLabelWarnings(expression.at('key'), '')),
 };

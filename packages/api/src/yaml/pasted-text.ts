@@ -6,22 +6,22 @@ interface Mistake {
   readonly reason: string;
 }
 
-const oddSpace = /[\u00a0\u2000-\u200b\u202f\u3000]/;
+const specialSpace = /[\u00a0\u2000-\u200b\u202f\u3000]/;
 const spaceAdvice = 'a no-break space or another special space; replace it with plain spaces';
 
 /**
  * This mistake must be detected before parsing, because the YAML is still valid: the special space becomes
  * part of the key, and the key moves to an outer level.
  */
-const oddIndentation: Mistake = {
-  pattern: new RegExp(String.raw`^[ -]*${oddSpace.source}[\s\u200b]*(-\s|[\w./-]+:(\s|$))`),
+const specialSpaceIndentation: Mistake = {
+  pattern: new RegExp(String.raw`^[ -]*${specialSpace.source}[\s\u200b]*(-\s|[\w./-]+:(\s|$))`),
   reason: `the line is indented with ${spaceAdvice}`,
 };
 
 const mistakes: readonly Mistake[] = [
-  oddIndentation,
+  specialSpaceIndentation,
   {
-    pattern: new RegExp(String.raw`^[ -]*(\w[\w./-]*:)?${oddSpace.source}`),
+    pattern: new RegExp(String.raw`^[ -]*(\w[\w./-]*:)?${specialSpace.source}`),
     reason: `the line has ${spaceAdvice}`,
   },
   { pattern: /^ *(```|~~~)/, reason: 'the line is a Markdown fence; remove it and its counterpart' },
@@ -38,7 +38,7 @@ const mistakes: readonly Mistake[] = [
  */
 export function parsePasted<T>(input: string, parse: (text: string) => T): T {
   const text = input.replace(/^\ufeff/gm, '');
-  const indentationError = oddSpace.test(text) ? findFirstMistake(text, [oddIndentation]) : undefined;
+  const indentationError = specialSpace.test(text) ? findFirstMistake(text, [specialSpaceIndentation]) : undefined;
   if (indentationError !== undefined) throw indentationError;
   try {
     return parse(text);

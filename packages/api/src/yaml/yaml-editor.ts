@@ -102,10 +102,10 @@ function parsesTo(text: string, expectedContent: unknown): boolean {
 function withField(outline: YamlOutline, key: string, value: string | readonly unknown[]): string {
   const { source, syntax, root } = outline;
   if (root === undefined)
-    return inserted(
+    return insertAt(
       source,
       source.slice(0, syntax.length).trimEnd().length,
-      linesOf(outline, 0, { [key]: value }),
+      formatBlock(outline, 0, { [key]: value }),
     );
   const span = outline.valueSpan(key);
   if (span === undefined) return withEntry(outline, root, { [key]: value });
@@ -114,15 +114,15 @@ function withField(outline: YamlOutline, key: string, value: string | readonly u
     const text = root.isFlow ? jsonText(value) : readableYaml(value).trimEnd();
     return `${textBefore}${span.start === span.end ? ' ' : ''}${text}${source.slice(span.end)}`;
   }
-  const withList = inserted(source, outline.lineEnd(span.end), linesOf(outline, root.start, value));
+  const withList = insertAt(source, outline.lineEnd(span.end), formatBlock(outline, root.start, value));
   return textBefore.replace(/ $/, '') + withList.slice(span.end);
 }
 
 /** Appends an entry to a list or map. `addition` is an array with one item, or an object with one field. */
 function withEntry(outline: YamlOutline, { start, isFlow, entries }: Collection, addition: object): string {
   const end = entries.at(-1)?.end ?? start + 1;
-  if (!isFlow) return inserted(outline.source, outline.lineEnd(end), linesOf(outline, start, addition));
-  return inserted(outline.source, end, `${entries.length > 0 ? ',' : ''}${jsonText(addition).slice(1, -1)}`);
+  if (!isFlow) return insertAt(outline.source, outline.lineEnd(end), formatBlock(outline, start, addition));
+  return insertAt(outline.source, end, `${entries.length > 0 ? ',' : ''}${jsonText(addition).slice(1, -1)}`);
 }
 
 function withoutLines(outline: YamlOutline, { start, end }: Span): string {
@@ -143,12 +143,12 @@ function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span):
  * Formats a value as YAML lines, indented to the column of `position`. Each line begins with the line break
  * that the file uses.
  */
-function linesOf(outline: YamlOutline, position: number, value: object): string {
+function formatBlock(outline: YamlOutline, position: number, value: object): string {
   const lineBreak = outline.source.includes('\r\n') ? '\r\n' : '\n';
   const prefix = lineBreak + ' '.repeat(position - outline.lineStart(position));
   return prefix + readableYaml(value, { indentsLists: false }).trimEnd().replaceAll('\n', prefix);
 }
 
-function inserted(text: string, position: number, addition: string): string {
+function insertAt(text: string, position: number, addition: string): string {
   return text.slice(0, position) + addition + text.slice(position);
 }

@@ -21,10 +21,10 @@ export function parseFirstDocument(text: string): unknown {
  * objects.
  */
 export function parseManifests(input: string, isWanted = (_value: unknown) => true): KubeObject[] {
-  return parsePasted(input, (text) => manifestsIn(withDocumentMarkers(text), isWanted));
+  return parsePasted(input, (text) => extractManifests(withDocumentMarkers(text), isWanted));
 }
 
-function manifestsIn(text: string, isWanted: (value: unknown) => boolean): KubeObject[] {
+function extractManifests(text: string, isWanted: (value: unknown) => boolean): KubeObject[] {
   const documents = parseDocuments(text, []).filter(
     (document) => document !== null && document !== undefined,
   );
@@ -33,7 +33,7 @@ function manifestsIn(text: string, isWanted: (value: unknown) => boolean): KubeO
       const node = yamlNodes(text)[index];
       return new UserFileError({ line: node && lineOfField(node, path) }, reason);
     };
-    const items = itemsOf(document);
+    const items = listItemsOf(document);
     if (items === undefined) return isWanted(document) ? [toManifest(document, errorAt)] : [];
     return items.flatMap((item, at) =>
       isWanted(item) ? [toManifest(item, (path, reason) => errorAt(`items[${at}].${path}`, reason))] : [],
@@ -53,7 +53,7 @@ function withDocumentMarkers(text: string): string {
  * Returns undefined if the document is not a list. The items of a typed list such as `PodList` have no
  * apiVersion and kind, so those fields are filled in.
  */
-function itemsOf(document: unknown): unknown[] | undefined {
+function listItemsOf(document: unknown): unknown[] | undefined {
   if (!isObject(document) || !Array.isArray(document.items)) return undefined;
   const { apiVersion, kind, metadata, items } = document;
   if (kind === 'List') return items;

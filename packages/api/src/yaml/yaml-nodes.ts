@@ -150,9 +150,9 @@ function fieldsOf(nodes: readonly YamlNode[]): YamlMap['fields'] {
     if (key?.is !== 'scalar' || node === undefined)
       throw new Error('the YAML parser has accepted a complex key');
     const sources = key.value === '<<' ? (node.is === 'list' ? node.items : [node]) : [];
-    const merged = sources.filter((source) => source.is === 'map');
-    if (merged.length === 0) fields.set(key.word ?? String(key.value), { line: key.line, node });
-    for (const [name, field] of merged.flatMap((source) => [...source.fields]))
+    const mergedMaps = sources.filter((source) => source.is === 'map');
+    if (mergedMaps.length === 0) fields.set(key.word ?? String(key.value), { line: key.line, node });
+    for (const [name, field] of mergedMaps.flatMap((source) => [...source.fields]))
       if (!fields.has(name)) fields.set(name, field);
   }
   return fields;

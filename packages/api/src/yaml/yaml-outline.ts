@@ -33,16 +33,16 @@ export class YamlOutline {
   constructor(text: string) {
     const documentText = firstDocument(text);
     const { source, events } = parseValidatedEvents(documentText);
-    let masked = '';
+    let maskedText = '';
     for (const event of events) {
       if (event.type !== EVENT_SCALAR || event.valueStart < 0) continue;
       const scalar = source.slice(event.valueStart, event.valueEnd);
-      masked += source.slice(masked.length, event.valueStart);
-      masked += scalar.replace(/\S(.*\S)?/s, (content) => 'x'.repeat(content.length));
+      maskedText += source.slice(maskedText.length, event.valueStart);
+      maskedText += scalar.replace(/\S(.*\S)?/s, (content) => 'x'.repeat(content.length));
     }
-    masked += source.slice(masked.length);
+    maskedText += source.slice(maskedText.length);
     this.source = source + text.slice(documentText.length);
-    this.syntax = masked.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
+    this.syntax = maskedText.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
     const [, root] = events;
     this.root =
       root?.type === EVENT_MAPPING ? this.collectionAt({ start: root.start, end: source.length }) : undefined;

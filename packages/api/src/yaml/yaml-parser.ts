@@ -138,9 +138,9 @@ function parseEventsLeniently(text: string): Parsed {
       if (!(error instanceof YAMLException)) throw error;
       const mayRetry = pass < passesMax && pass * source.length < repeatedCharactersMax;
       indentation ??= deepestIndentation(text);
-      const indented = mayRetry ? withIndentedLine(source, error, indentation) : undefined;
-      if (indented === undefined) throw toUserFileError(error);
-      source = indented;
+      const indentedSource = mayRetry ? withIndentedLine(source, error, indentation) : undefined;
+      if (indentedSource === undefined) throw toUserFileError(error);
+      source = indentedSource;
     }
   }
 }
@@ -169,14 +169,14 @@ function constructValues({ source, events }: Parsed, scalars: typeof scalarTags,
   // The library's duplicate key error does not name the key, so this variable records the last key that was
   // looked up.
   let lastKey = '';
-  const map = defineMappingTag(mapTag.tagName, {
+  const trackingMapTag = defineMappingTag(mapTag.tagName, {
     ...mapTag,
     has: (carrier, lookedUpKey) => {
       lastKey = String(lookedUpKey);
       return (duplicates ?? []).length === 0 && mapTag.has(carrier, lookedUpKey);
     },
   });
-  const schema = new Schema([...scalars, seqTag, map, ...unknownTags]);
+  const schema = new Schema([...scalars, seqTag, trackingMapTag, ...unknownTags]);
   try {
     const values = constructFromEvents(events, { source, schema });
     if (events.some(({ type }) => type === EVENT_ALIAS)) return values.map(withoutAliases);
@@ -226,9 +226,9 @@ function withoutAliases(document: unknown): unknown {
   const measurements = new Map<object, { readonly size: number; readonly height: number }>();
   const measure = (value: unknown, level: number): { readonly size: number; readonly height: number } => {
     if (typeof value !== 'object' || value === null) return { size: 1, height: 0 };
-    const measured = measurements.get(value);
-    if (level + (measured?.height ?? 1) > depthMax) throw tooDeep();
-    if (measured !== undefined) return measured;
+    const cachedMeasurement = measurements.get(value);
+    if (level + (cachedMeasurement?.height ?? 1) > depthMax) throw tooDeep();
+    if (cachedMeasurement !== undefined) return cachedMeasurement;
     let [size, height] = [1, 1];
     for (const item of Object.values(value)) {
       const itemMeasurement = measure(item, level + 1);
@@ -248,14 +248,14 @@ function withoutAliases(document: unknown): unknown {
  * within a block scalar (YAML 1.2, 9.1.2). The first `---` may follow comments and directives.
  */
 export function firstDocument(text: string): string {
-  const marker = /^(---|\.\.\.)(?=\s|$)/gm;
+  const markerPattern = /^(---|\.\.\.)(?=\s|$)/gm;
   // The pattern excludes line breaks, because `\s*` would take quadratic time on a run of empty lines.
   const contentPattern = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
   let markerEnd = 0;
-  for (let match = marker.exec(text); match !== null; match = marker.exec(text)) {
+  for (let match = markerPattern.exec(text); match !== null; match = markerPattern.exec(text)) {
     const hasDocumentStarted = markerEnd > 0 || contentPattern.test(text.slice(0, match.index));
     if (hasDocumentStarted) return text.slice(0, match.index);
-    markerEnd = marker.lastIndex;
+    markerEnd = markerPattern.lastIndex;
   }
   return text;
 }

@@ -23,52 +23,52 @@ const invisibleCharacters = /[\u007f-\u009f\u2028\u2029\ufeff]/g;
  * (docs/design/decisions/0009-yaml.md).
  */
 export function yamlText(value: unknown): string {
-  const out: string[] = [];
-  writeValue(out, value, '');
-  return out.join('').replace(/^[ \n]/, '');
+  const chunks: string[] = [];
+  writeValue(chunks, value, '');
+  return chunks.join('').replace(/^[ \n]/, '');
 }
 
 /** Writes the value after `key:` or `-`, on the same line if possible. */
-function writeValue(out: string[], value: unknown, indent: string): void {
+function writeValue(chunks: string[], value: unknown, indent: string): void {
   if (Array.isArray(value) && value.length > 0) {
-    out.push('\n');
+    chunks.push('\n');
     for (const item of value) {
-      out.push(indent, '-');
-      writeItem(out, item, `${indent}  `);
+      chunks.push(indent, '-');
+      writeItem(chunks, item, `${indent}  `);
     }
     return;
   }
   const entries = isObject(value) ? sortedEntries(value) : [];
   if (entries.length > 0) {
-    out.push('\n');
+    chunks.push('\n');
     for (const [key, field] of entries) {
-      out.push(indent);
-      writeField(out, indent, key, field);
+      chunks.push(indent);
+      writeField(chunks, indent, key, field);
     }
     return;
   }
-  out.push(' ', scalar(value, indent), '\n');
+  chunks.push(' ', scalar(value, indent), '\n');
 }
 
-function writeField(out: string[], indent: string, key: string, field: unknown): void {
-  out.push(quoteIfNeeded(key), ':');
-  writeValue(out, field, Array.isArray(field) ? indent : `${indent}  `);
+function writeField(chunks: string[], indent: string, key: string, field: unknown): void {
+  chunks.push(quoteIfNeeded(key), ':');
+  writeValue(chunks, field, Array.isArray(field) ? indent : `${indent}  `);
 }
 
 /** The first field of a map and the first item of a list are on the line of the `-`. */
-function writeItem(out: string[], value: unknown, indent: string): void {
+function writeItem(chunks: string[], value: unknown, indent: string): void {
   if (Array.isArray(value) && value.length > 0) {
     for (const [at, item] of value.entries()) {
-      out.push(at === 0 ? ' -' : `${indent}-`);
-      writeItem(out, item, `${indent}  `);
+      chunks.push(at === 0 ? ' -' : `${indent}-`);
+      writeItem(chunks, item, `${indent}  `);
     }
     return;
   }
   const entries = isObject(value) ? sortedEntries(value) : [];
-  if (entries.length === 0) writeValue(out, value, indent);
+  if (entries.length === 0) writeValue(chunks, value, indent);
   for (const [at, [key, field]] of entries.entries()) {
-    out.push(at === 0 ? ' ' : indent);
-    writeField(out, indent, key, field);
+    chunks.push(at === 0 ? ' ' : indent);
+    writeField(chunks, indent, key, field);
   }
 }
 

@@ -18,7 +18,7 @@ export function parseYaml(
   const json = tryParseJson(text);
   if (json !== undefined) return json;
   if (text.length > lengthMax) throw statusErrors.tooLarge(lengthMax);
-  return orBadRequest(() => parseDocuments(firstDocument(text), duplicates)[0]);
+  return parseOrThrowBadRequest(() => parseDocuments(firstDocument(text), duplicates)[0]);
 }
 
 /**
@@ -42,7 +42,7 @@ export function decodeYamlBody(bytes: Uint8Array): string {
 }
 
 /** Runs a parser, and turns its error into a 400 with the text that Kubernetes gives. */
-function orBadRequest<T>(parse: () => T): T {
+function parseOrThrowBadRequest<T>(parse: () => T): T {
   try {
     return parse();
   } catch (error) {

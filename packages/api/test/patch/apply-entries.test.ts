@@ -9,16 +9,16 @@ t.test('an omitted map stays only if another manager has applied one of its fiel
   // Manager a applies the schemaless field `free.a`, and manager b owns `free.b` through the given operation.
   // Returns what is left of `free` after manager a applies an object without that map.
   const remainingFields = (operation: 'Apply' | 'Update') => {
-    const live = applyIntent(context, undefined, { ...emptyObject, free: { a: 1 } });
+    const liveObject = applyIntent(context, undefined, { ...emptyObject, free: { a: 1 } });
     const fieldsV1 = { 'f:free': { 'f:b': {} } };
-    live.metadata.managedFields?.push({
+    liveObject.metadata.managedFields?.push({
       manager: 'b',
       operation,
       apiVersion: 'v1',
       fieldsType: 'FieldsV1',
       fieldsV1,
     });
-    return applyIntent(context, { ...live, free: { a: 1, b: 1 } }, emptyObject).free;
+    return applyIntent(context, { ...liveObject, free: { a: 1, b: 1 } }, emptyObject).free;
   };
   t.strictSame(remainingFields('Apply'), { b: 1 });
   t.equal(remainingFields('Update'), undefined);

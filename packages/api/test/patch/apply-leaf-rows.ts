@@ -1,5 +1,5 @@
 import { deploymentKind, podKind } from '../../src/index.js';
-import { apply, withData, deploymentWith, forceApply, labels, withContainerNames, pod, type ApplyCase, update } from './apply-steps.js';
+import { apply, withData, deploymentWith, forceApply, withLabels, withContainerNames, pod, type ApplyCase, update } from './apply-steps.js';
 
 /**
  * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
@@ -135,7 +135,7 @@ export const leafRows: readonly ApplyCase[] = [
     steps: [
       update('u', withData({ x: '1', y: '1' })),
       apply('a', withData({ y: '1' })),
-      apply('a', labels({ l: '1' })),
+      apply('a', withLabels({ l: '1' })),
     ],
     expected: { data: { x: '1', y: '1' } },
   },
@@ -153,12 +153,12 @@ export const leafRows: readonly ApplyCase[] = [
   },
   {
     name: 'a map is removed with its last key',
-    steps: [apply('a', { ...withData({ x: '1' }), ...labels({ l: '1' }) }), apply('a', labels({ l: '1' }))],
+    steps: [apply('a', { ...withData({ x: '1' }), ...withLabels({ l: '1' }) }), apply('a', withLabels({ l: '1' }))],
     expected: { data: undefined },
   },
   {
     name: 'a map in metadata is removed with its last key',
-    steps: [apply('a', { ...withData({ x: '1' }), ...labels({ l: '1' }) }), apply('a', withData({ x: '1' }))],
+    steps: [apply('a', { ...withData({ x: '1' }), ...withLabels({ l: '1' }) }), apply('a', withData({ x: '1' }))],
     expected: { metadata: { name: 'x', labels: undefined } },
   },
   {
@@ -230,7 +230,7 @@ export const leafRows: readonly ApplyCase[] = [
   },
   {
     name: 'two managers can apply different labels',
-    steps: [apply('a', labels({ a: '1' })), apply('b', labels({ b: '1' }))],
+    steps: [apply('a', withLabels({ a: '1' })), apply('b', withLabels({ b: '1' }))],
     expected: { metadata: { name: 'x', labels: { a: '1', b: '1' } } },
     owners: { 'a Apply': '.metadata.labels.a', 'b Apply': '.metadata.labels.b' },
   },

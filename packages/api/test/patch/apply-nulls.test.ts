@@ -1,10 +1,10 @@
 import t from 'tap';
 import { applyIntent, decodeIntent, type KubeObject, deploymentKind as kind } from '../../src/index.js';
 
-function apply(manager: string, live: KubeObject | undefined, spec: object): KubeObject {
+function apply(manager: string, liveObject: KubeObject | undefined, spec: object): KubeObject {
   const sent = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' }, spec };
   const context = { kind, manager, sent, subresource: '', nowMs: 0, force: false };
-  return applyIntent(context, live, decodeIntent(kind, sent).object);
+  return applyIntent(context, liveObject, decodeIntent(kind, sent).object);
 }
 
 const live = apply('a', undefined, { replicas: 2, strategy: { type: 'Recreate' } });

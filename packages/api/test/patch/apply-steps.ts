@@ -40,7 +40,7 @@ export const update = (manager: string, body: object, options: Partial<Step> = {
   ...options,
 });
 export const withData = (values: Readonly<Record<string, string>>) => ({ data: values });
-export const labels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });
+export const withLabels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });
 export const withFinalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
 export const pod = (...containers: readonly object[]) => ({ spec: { containers } });
 export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));

@@ -11,14 +11,14 @@ import {
 } from '../../src/index.js';
 
 export const minuteMs = 60_000;
-export const noon = Date.parse('2026-01-01T12:00:00Z');
+export const startTimeMs = Date.parse('2026-01-01T12:00:00Z');
 
 export function writeContext(kind: KindInfo, manager: string, minutes = 0, subresource = '') {
-  return { kind, manager, subresource, nowMs: noon + minutes * minuteMs };
+  return { kind, manager, subresource, nowMs: startTimeMs + minutes * minuteMs };
 }
 
 interface ApplyOptions {
-  /** The time of the write, in minutes after `noon`. */
+  /** The time of the write, in minutes after `startTimeMs`. */
   readonly minutes?: number;
   readonly force?: boolean;
 }
@@ -53,7 +53,7 @@ export function fieldsOwnedBy(object: KubeObject, manager: string): unknown {
   return object.metadata.managedFields?.find((entry) => entry.manager === manager)?.fieldsV1;
 }
 
-export function managers(object: KubeObject): string[] {
+export function managersOf(object: KubeObject): string[] {
   return (object.metadata.managedFields ?? []).map((entry) => `${entry.manager} ${entry.operation}`);
 }
 

@@ -18,7 +18,7 @@ import { listRows } from './apply-list-rows.js';
 import { apply, withFinalizers, withContainerNames, type ApplyCase, type Step, update } from './apply-steps.js';
 
 /** Order of list items: in the stored object, in what another manager applies, and in the result. */
-const orders: readonly (readonly [live: string, intent: string, result: string])[] = [
+const orderCases: readonly (readonly [live: string, intent: string, result: string])[] = [
   ['a b', 'a', 'a b'],
   ['a b', 'b', 'a b'],
   ['a b', 'c', 'a b c'],
@@ -36,7 +36,7 @@ const orders: readonly (readonly [live: string, intent: string, result: string])
   ['', 'b a', 'b a'],
 ];
 
-const orderRows: readonly ApplyCase[] = orders.flatMap(([live, intent, result]): ApplyCase[] => {
+const orderRows: readonly ApplyCase[] = orderCases.flatMap(([live, intent, result]): ApplyCase[] => {
   const splitNames = (text: string) => text.split(' ').filter((name) => name !== '');
   const qualified = (...names: string[]) => names.map((name) => `x/${name}`);
   return [

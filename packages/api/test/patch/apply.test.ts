@@ -8,7 +8,7 @@ import {
   templateWith,
   deployment,
   fieldsOwnedBy,
-  managers,
+  managersOf,
   update,
 } from './apply-support.js';
 
@@ -160,7 +160,7 @@ t.test('an update owns the fields that it changes, and removed fields lose their
   const afterSecond = update(configMapKind, 'kubectl-edit', afterFirst, configMapWith({ a: '9', b: '2' }), 1);
   t.strictSame(fieldsOwnedBy(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
   t.strictSame(fieldsOwnedBy(afterSecond, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
-  t.strictSame(managers(afterSecond), ['one Apply', 'kubectl-edit Update']);
+  t.strictSame(managersOf(afterSecond), ['one Apply', 'kubectl-edit Update']);
 });
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {

@@ -20,39 +20,39 @@ function seededRandom(seed: number): (max: number) => number {
 }
 
 /** Generates field paths from only two field names, so that one path is often a prefix of another. */
-function randomMembers(int: (max: number) => number): string[][] {
-  return Array.from({ length: int(6) }, () =>
-    Array.from({ length: 1 + int(3) }, () => `f:${'ab'[int(2)] ?? 'a'}`),
+function randomMembers(randomInt: (max: number) => number): string[][] {
+  return Array.from({ length: randomInt(6) }, () =>
+    Array.from({ length: 1 + randomInt(3) }, () => `f:${'ab'[randomInt(2)] ?? 'a'}`),
   );
 }
 
 const uniqueSortedPaths = (fieldPaths: readonly (readonly string[])[]) =>
   [...new Set(fieldPaths.map((path) => path.join('')))].sort();
-const members = (set: FieldSet) => uniqueSortedPaths(memberPaths(set));
+const sortedPathsOf = (set: FieldSet) => uniqueSortedPaths(memberPaths(set));
 
-function setOf(members: readonly (readonly string[])[]): FieldSet {
+function setOf(pathList: readonly (readonly string[])[]): FieldSet {
   const single = (path: readonly string[]) =>
     path.reduceRight<FieldSet>((inner, element) => ({ [element]: inner }), {});
-  return members.map(single).reduce(union, {});
+  return pathList.map(single).reduce(union, {});
 }
 
 t.test('operations on field sets give the same results as on sets of paths', async (t) => {
   for (let seed = 1; seed <= 3000; seed += 1) {
-    const int = seededRandom(seed);
-    const [leftPaths, right] = [randomMembers(int), randomMembers(int)];
+    const randomInt = seededRandom(seed);
+    const [leftPaths, right] = [randomMembers(randomInt), randomMembers(randomInt)];
     const [a, b] = [setOf(leftPaths), setOf(right)];
-    const [inA, inB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(right)];
+    const [pathsInA, pathsInB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(right)];
     const expected = {
-      itself: inA,
-      union: [...new Set([...inA, ...inB])].sort(),
-      difference: inA.filter((path) => !inB.includes(path)),
-      intersection: inA.filter((path) => inB.includes(path)),
+      itself: pathsInA,
+      union: [...new Set([...pathsInA, ...pathsInB])].sort(),
+      difference: pathsInA.filter((path) => !pathsInB.includes(path)),
+      intersection: pathsInA.filter((path) => pathsInB.includes(path)),
     };
     const actual = {
-      itself: members(a),
-      union: members(union(a, b)),
-      difference: members(difference(a, b)),
-      intersection: members(intersection(a, b)),
+      itself: sortedPathsOf(a),
+      union: sortedPathsOf(union(a, b)),
+      difference: sortedPathsOf(difference(a, b)),
+      intersection: sortedPathsOf(intersection(a, b)),
     };
     if (JSON.stringify(actual) !== JSON.stringify(expected)) t.strictSame(actual, expected, `seed ${seed}`);
   }

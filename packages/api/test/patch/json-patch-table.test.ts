@@ -129,7 +129,7 @@ for (const [name, document, patch, result] of jsonPatchCases) {
 }
 
 /** RFC 7386: the target, the patch, and the result. */
-const merges: readonly (readonly [name: string, target: unknown, patch: unknown, result: unknown])[] = [
+const mergePatchCases: readonly (readonly [name: string, target: unknown, patch: unknown, result: unknown])[] = [
   ['an empty patch', { a: 1 }, {}, { a: 1 }],
   ['an object over a scalar', { a: 1 }, { a: { b: 1 } }, { a: { b: 1 } }],
   ['an object over a list', { a: [1] }, { a: { b: 1 } }, { a: { b: 1 } }],
@@ -162,7 +162,7 @@ const merges: readonly (readonly [name: string, target: unknown, patch: unknown,
   ['a key with a dot is one key', { 'a.b': 1 }, { 'a.b': 2 }, { 'a.b': 2 }],
 ];
 
-for (const [name, target, patch, result] of merges) {
+for (const [name, target, patch, result] of mergePatchCases) {
   t.test(`merge patch: ${name}`, async (t) => {
     const snapshot = structuredClone(target);
     t.strictSame(mergePatch(target, patch), result);

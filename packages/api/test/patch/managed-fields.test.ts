@@ -16,7 +16,7 @@ import {
   writeContext,
   deployment,
   fieldsOwnedBy,
-  managers,
+  managersOf,
   update,
 } from './apply-support.js';
 
@@ -27,7 +27,7 @@ t.test('fields without a manager belong to before-first-apply', async (t) => {
     /conflict with "before-first-apply" using v1: \.data\.a$/,
   );
   const same = apply(configMapKind, 'one', live, configMapWith({ a: '1' }));
-  t.strictSame(managers(same), ['one Apply', 'before-first-apply Update']);
+  t.strictSame(managersOf(same), ['one Apply', 'before-first-apply Update']);
 });
 
 t.test('the name, the namespace and server-set metadata have no manager', async (t) => {
@@ -91,7 +91,7 @@ t.test('a client may overwrite managedFields, but only with valid entries', asyn
     const updatedObject = structuredClone(live);
     updatedObject.metadata.managedFields = managedFields;
     trackUpdate(writeContext(configMapKind, 'kubectl', 1), live, updatedObject);
-    return managers(updatedObject);
+    return managersOf(updatedObject);
   };
   t.strictSame(rewrite([entry]), ['kubectl Apply']);
   t.strictSame(
@@ -141,24 +141,24 @@ t.test('long lists with several managers take linear time', async (t) => {
 
 t.test('merging large objects that shrink, or cause conflicts, takes linear time', async (t) => {
   const count = 16_000;
-  const podWith = (items: number, value: string) => {
-    const env = Array.from({ length: items }, (_, at) => ({ name: `A${at}`, value }));
+  const podWith = (itemCount: number, value: string) => {
+    const env = Array.from({ length: itemCount }, (_, at) => ({ name: `A${at}`, value }));
     const containers = [{ name: 'c', image: 'i', env: env.reverse() }];
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers } };
   };
-  const mapWith = (items: number) => ({
+  const configMapOfSize = (itemCount: number) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'a' },
-    data: Object.fromEntries(Array.from({ length: items }, (_, at) => [`k${at}`, ''])),
+    data: Object.fromEntries(Array.from({ length: itemCount }, (_, at) => [`k${at}`, ''])),
   });
   const force = false;
   const pod = applyIntent({ ...writeContext(podKind, 'a'), force }, undefined, podWith(count, 'x'));
-  const map = applyIntent({ ...writeContext(configMapKind, 'a'), force }, undefined, mapWith(2 * count));
+  const largeConfigMap = applyIntent({ ...writeContext(configMapKind, 'a'), force }, undefined, configMapOfSize(2 * count));
   const cpuAtStart = process.cpuUsage();
   const shrunk = applyIntent({ ...writeContext(podKind, 'a'), force }, pod, podWith(1, 'x'));
   t.strictSame(shrunk.spec, podWith(1, 'x').spec);
-  t.strictSame(applyIntent({ ...writeContext(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
+  t.strictSame(applyIntent({ ...writeContext(configMapKind, 'a'), force }, largeConfigMap, configMapOfSize(1)).data, { k0: '' });
   const { causes } = catchConflict(() =>
     applyIntent({ ...writeContext(podKind, 'b'), force }, pod, podWith(count, 'y')),
   );

@@ -228,9 +228,9 @@ t.test('a JSON patch is rejected unless it is a list of at most 10,000 operation
     apiErrorOf(() => jsonPatch({}, { op: 'add' })),
     /^400 /,
   );
-  const many = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '', value: {} }));
+  const tooManyOperations = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '', value: {} }));
   t.equal(
-    apiErrorOf(() => jsonPatch({}, many)),
+    apiErrorOf(() => jsonPatch({}, tooManyOperations)),
     '413 Request entity too large: The allowed maximum operations in a JSON patch is 10000, got 10001',
   );
 });

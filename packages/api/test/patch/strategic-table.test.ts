@@ -60,28 +60,28 @@ const mergedLists: readonly (readonly [kind: string, path: string, key: string])
 
 for (const [kind, path, mergeKey] of mergedLists) {
   t.test(`${kind} ${path} merges by ${mergeKey}`, async (t) => {
-    const numeric = ['containerPort', 'port'].includes(mergeKey);
-    const [one, two, three] = numeric ? [1, 2, 3] : ['a', 'b', 'c'];
-    const item = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
+    const hasNumericKey = ['containerPort', 'port'].includes(mergeKey);
+    const [firstKey, two, three] = hasNumericKey ? [1, 2, 3] : ['a', 'b', 'c'];
+    const itemWithKey = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
     const patch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
-    const target = nestAt(path, [item(one, { x: 1, y: 1 }), item(two)]);
+    const target = nestAt(path, [itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(two)]);
     t.strictSame(
-      patch(target, nestAt(path, [item(one, { y: 2 })])),
-      nestAt(path, [item(one, { x: 1, y: 2 }), item(two)]),
+      patch(target, nestAt(path, [itemWithKey(firstKey, { y: 2 })])),
+      nestAt(path, [itemWithKey(firstKey, { x: 1, y: 2 }), itemWithKey(two)]),
       'an item is merged',
     );
     t.strictSame(
-      patch(target, nestAt(path, [item(three)])),
-      nestAt(path, [item(three), item(one, { x: 1, y: 1 }), item(two)]),
+      patch(target, nestAt(path, [itemWithKey(three)])),
+      nestAt(path, [itemWithKey(three), itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(two)]),
     );
     t.strictSame(
-      patch(target, nestAt(path, [item(one, { $patch: 'delete' })])),
-      nestAt(path, [item(two)]),
+      patch(target, nestAt(path, [itemWithKey(firstKey, { $patch: 'delete' })])),
+      nestAt(path, [itemWithKey(two)]),
       'deleted',
     );
     t.strictSame(
-      patch(target, nestAt(path, [{ $patch: 'replace' }, item(three)])),
-      nestAt(path, [item(three)]),
+      patch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(three)])),
+      nestAt(path, [itemWithKey(three)]),
       'replaced',
     );
   });

@@ -122,19 +122,19 @@ t.test('an unknown $patch is rejected at any depth', async (t) => {
 
 t.test('$setElementOrder sorts the listed items; other items keep their relative position', async (t) => {
   const spec = { containers: namedItems('a', 'b', 'c') };
-  const order = (...names: string[]) => ({ '$setElementOrder/containers': namedItems(...names) });
-  t.strictSame(patchPodSpec(spec, order('c', 'b', 'a')), { containers: namedItems('c', 'b', 'a') });
-  t.strictSame(patchPodSpec(spec, order('c', 'a')), { containers: namedItems('b', 'c', 'a') });
-  t.strictSame(patchPodSpec(spec, { ...order('a', 'x', 'c'), containers: namedItems('x') }), {
+  const orderDirective = (...names: string[]) => ({ '$setElementOrder/containers': namedItems(...names) });
+  t.strictSame(patchPodSpec(spec, orderDirective('c', 'b', 'a')), { containers: namedItems('c', 'b', 'a') });
+  t.strictSame(patchPodSpec(spec, orderDirective('c', 'a')), { containers: namedItems('b', 'c', 'a') });
+  t.strictSame(patchPodSpec(spec, { ...orderDirective('a', 'x', 'c'), containers: namedItems('x') }), {
     containers: namedItems('a', 'x', 'b', 'c'),
   });
   t.strictSame(
-    patchPodSpec(spec, { ...order('x', 'c'), containers: namedItems('x') }),
+    patchPodSpec(spec, { ...orderDirective('x', 'c'), containers: namedItems('x') }),
     { containers: namedItems('x', 'a', 'b', 'c') },
     'a new item comes before the items that the order does not list',
   );
   t.strictSame(
-    patchPodSpec(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
+    patchPodSpec(spec, { ...orderDirective('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
     { containers: namedItems('b', 'c') },
     'the patch that kubectl apply sends to remove a container',
   );
@@ -142,13 +142,13 @@ t.test('$setElementOrder sorts the listed items; other items keep their relative
 
 t.test('a patch whose list contradicts its own $setElementOrder is refused', async (t) => {
   const target = { spec: { containers: namedItems('a', 'b') } };
-  const order = { '$setElementOrder/containers': namedItems('a', 'b') };
+  const orderDirective = { '$setElementOrder/containers': namedItems('a', 'b') };
   t.match(
-    patchError({ spec: { ...order, containers: namedItems('x') } }, target),
+    patchError({ spec: { ...orderDirective, containers: namedItems('x') } }, target),
     /^500 The order in patch list:\n.*name:x.*\n doesn't match \$setElementOrder list:/,
   );
   t.match(
-    patchError({ spec: { ...order, containers: namedItems('b', 'a') } }, target),
+    patchError({ spec: { ...orderDirective, containers: namedItems('b', 'a') } }, target),
     /^500 The order in patch list/,
   );
 });

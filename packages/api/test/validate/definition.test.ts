@@ -181,8 +181,8 @@ t.test('an established CRD cannot change its scope or kind, or drop a stored ver
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
-  const moved = { ...crdWith({ versions: [version('v2', { storage: true })] }), status: oldCrd.status };
-  t.match(validationErrors(moved, oldCrd), [
+  const withoutStoredVersion = { ...crdWith({ versions: [version('v2', { storage: true })] }), status: oldCrd.status };
+  t.match(validationErrors(withoutStoredVersion, oldCrd), [
     'must have the storage version v2',
     'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
   ]);

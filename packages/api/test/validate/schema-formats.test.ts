@@ -1,5 +1,5 @@
 import t from 'tap';
-import { isOfFormat } from '../../src/index.js';
+import { matchesFormat } from '../../src/index.js';
 
 /** For each format, a value that Kubernetes 1.34 accepts and one that it rejects. */
 const rows: readonly (readonly [format: string, valid: string, invalid: string])[] = [
@@ -21,7 +21,7 @@ const rows: readonly (readonly [format: string, valid: string, invalid: string])
 t.test('CRD string formats accept and reject the same values as Kubernetes', async (t) => {
   for (const [format, ...texts] of rows)
     t.strictSame(
-      texts.map((text) => isOfFormat(format, text)),
+      texts.map((text) => matchesFormat(format, text)),
       [true, false],
       format,
     );

@@ -13,7 +13,7 @@ import {
 } from '../../src/index.js';
 
 const stringType = { type: 'string' };
-const integer = { type: 'integer' };
+const integerType = { type: 'integer' };
 const numberType = { type: 'number' };
 const booleanType = { type: 'boolean' };
 const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
@@ -22,7 +22,7 @@ const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}
   ...overrides,
 });
 const listSchema = (items: Schema, overrides: Schema = {}): Schema => ({ type: 'array', items, ...overrides });
-const map = (additionalProperties: Schema, overrides: Schema = {}): Schema => ({
+const mapSchema = (additionalProperties: Schema, overrides: Schema = {}): Schema => ({
   type: 'object',
   additionalProperties,
   ...overrides,
@@ -45,9 +45,9 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [stringType, {}, [wrongType('string', 'object')]],
   [stringType, null, [wrongType('string', 'null')]],
   [{ ...stringType, nullable: true }, null, []],
-  [integer, 1, []],
-  [integer, 1.5, [wrongType('integer', 'number')]],
-  [integer, '1', [wrongType('integer', 'string')]],
+  [integerType, 1, []],
+  [integerType, 1.5, [wrongType('integer', 'number')]],
+  [integerType, '1', [wrongType('integer', 'string')]],
   [numberType, 1, []],
   [numberType, 1.5, []],
   [booleanType, false, []],
@@ -60,7 +60,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [intOrString, 1.5, [wrongType('integer,string', 'number')]],
   [{ ...stringType, enum: ['a', 'b'] }, 'a', []],
   [{ ...stringType, enum: ['a', 'b'] }, 'c', ['x: Unsupported value: "c": supported values: "a", "b"']],
-  [{ ...integer, enum: [1, 2] }, 3, ['x: Unsupported value: 3: supported values: "1", "2"']],
+  [{ ...integerType, enum: [1, 2] }, 3, ['x: Unsupported value: 3: supported values: "1", "2"']],
   [{ ...stringType, pattern: '^a+$' }, 'aa', []],
   [{ ...stringType, pattern: '^a+$' }, 'ab', [shouldError('ab', "match '^a+$'")]],
   [{ ...stringType, pattern: 'b' }, 'abc', []],
@@ -73,27 +73,27 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [{ ...stringType, minLength: 2 }, 'a', [shouldError('a', 'be at least 2 chars long')]],
   [{ ...stringType, maxLength: 2 }, 'abc', ['x: Too long: may not be more than 2 bytes']],
   [{ ...stringType, maxLength: 2 }, '\u{1F600}\u{1F600}', []],
-  [{ ...integer, minimum: 1 }, 0, [shouldError(0, 'be greater than or equal to 1')]],
-  [{ ...integer, minimum: 1, exclusiveMinimum: true }, 1, [shouldError(1, 'be greater than 1')]],
-  [{ ...integer, maximum: 9 }, 10, [shouldError(10, 'be less than or equal to 9')]],
-  [{ ...integer, maximum: 9, exclusiveMaximum: true }, 9, [shouldError(9, 'be less than 9')]],
-  [{ ...integer, multipleOf: 5 }, 12, [shouldError(12, 'be a multiple of 5')]],
+  [{ ...integerType, minimum: 1 }, 0, [shouldError(0, 'be greater than or equal to 1')]],
+  [{ ...integerType, minimum: 1, exclusiveMinimum: true }, 1, [shouldError(1, 'be greater than 1')]],
+  [{ ...integerType, maximum: 9 }, 10, [shouldError(10, 'be less than or equal to 9')]],
+  [{ ...integerType, maximum: 9, exclusiveMaximum: true }, 9, [shouldError(9, 'be less than 9')]],
+  [{ ...integerType, multipleOf: 5 }, 12, [shouldError(12, 'be a multiple of 5')]],
   [{ ...numberType, multipleOf: 0.1 }, 0.3, []],
   [listSchema(stringType, { minItems: 1 }), [], [shouldError(0, 'have at least 1 items')]],
   [listSchema(stringType, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
   [
-    listSchema(integer),
+    listSchema(integerType),
     [1, 'b'],
     ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"'],
   ],
-  [listSchema(integer), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
-  [map(stringType, { minProperties: 1 }), {}, [shouldError(0, 'have at least 1 properties')]],
-  [map(stringType, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
-  [map(integer), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
+  [listSchema(integerType), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
+  [mapSchema(stringType, { minProperties: 1 }), {}, [shouldError(0, 'have at least 1 properties')]],
+  [mapSchema(stringType, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
+  [mapSchema(integerType), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
   [objectSchema({ a: stringType }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
   [objectSchema({ a: { ...stringType, default: 'd' } }, { required: ['a'] }), {}, ['x.a: Required value']],
   [
-    objectSchema({ a: objectSchema({ b: integer }) }),
+    objectSchema({ a: objectSchema({ b: integerType }) }),
     { a: { b: 'c' } },
     ['x.a.b: Invalid value: "string": x.a.b in body must be of type integer: "string"'],
   ],
@@ -116,9 +116,9 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [{ ...stringType, format: 'byte' }, 'YQ==', []],
   [{ ...stringType, format: 'byte' }, 'YQ', [wrongType('byte', 'YQ')]],
   [{ ...stringType, format: 'of-our-own' }, 'anything', []],
-  [{ ...integer, anyOf: [{ minimum: 10 }, { maximum: 2 }] }, 1, []],
+  [{ ...integerType, anyOf: [{ minimum: 10 }, { maximum: 2 }] }, 1, []],
   [
-    { ...integer, anyOf: [{ minimum: 10 }, { maximum: 2 }] },
+    { ...integerType, anyOf: [{ minimum: 10 }, { maximum: 2 }] },
     5,
     [
       compositeError('validate at least one schema (anyOf)'),
@@ -126,7 +126,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     ],
   ],
   [
-    { ...integer, oneOf: [{ minimum: 0 }, { minimum: 5 }] },
+    { ...integerType, oneOf: [{ minimum: 0 }, { minimum: 5 }] },
     7,
     [compositeError('validate one and only one schema (oneOf). Found 2 valid alternatives')],
   ],
@@ -137,7 +137,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   ],
   [objectSchema({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }), { b: 'b' }, []],
   [
-    { ...integer, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
+    { ...integerType, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     1,
     [
       shouldError(1, 'be greater than or equal to 3'),
@@ -146,12 +146,12 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     ],
   ],
   [
-    { ...integer, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
+    { ...integerType, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     5,
     [shouldError(5, 'be a multiple of 2'), compositeError('validate all the schemas (allOf)')],
   ],
-  [{ ...integer, not: { enum: [4] } }, 4, [compositeError('not validate the schema (not)')]],
-  [{ ...integer, not: { enum: [4] } }, 5, []],
+  [{ ...integerType, not: { enum: [4] } }, 4, [compositeError('not validate the schema (not)')]],
+  [{ ...integerType, not: { enum: [4] } }, 5, []],
   [preserveUnknown, { any: ['thing'] }, []],
   [objectSchema({ constructor: stringType }), { toString: 1 }, []],
 ];
@@ -171,8 +171,8 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
   const schema = objectSchema({
     spec: objectSchema({
       a: { ...stringType, pattern: '^a$' },
-      b: integer,
-      items: listSchema(objectSchema({ name: stringType, v: { ...integer, minimum: 5 } }), {
+      b: integerType,
+      items: listSchema(objectSchema({ name: stringType, v: { ...integerType, minimum: 5 } }), {
         'x-kubernetes-list-type': 'map',
         'x-kubernetes-list-map-keys': ['name'],
       }),
@@ -224,7 +224,7 @@ const prunings: readonly (readonly [
     ['a[0].c', 'a[1].c'],
   ],
   [
-    objectSchema({ a: map(objectSchema({ b: stringType })) }),
+    objectSchema({ a: mapSchema(objectSchema({ b: stringType })) }),
     { a: { k: { b: 'b', c: 1 } } },
     { a: { k: { b: 'b' } } },
     ['a.k.c'],
@@ -312,7 +312,7 @@ const defaultingCases: readonly (readonly [schema: Schema, value: unknown, fille
   [objectSchema({ a: stringType }), { a: null }, {}],
   [objectSchema({ a: { ...stringType, nullable: true } }), { a: null }, { a: null }],
   [objectSchema({ a: { ...booleanType, default: false } }), {}, { a: false }],
-  [objectSchema({ a: { ...integer, default: 0 } }), {}, { a: 0 }],
+  [objectSchema({ a: { ...integerType, default: 0 } }), {}, { a: 0 }],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), {}, {}],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }, { default: {} }) }), {}, { a: { b: 'd' } }],
@@ -323,9 +323,9 @@ const defaultingCases: readonly (readonly [schema: Schema, value: unknown, fille
   ],
   [objectSchema({ a: listSchema({ ...stringType, default: 'd' }) }), { a: [null, 'x'] }, { a: ['d', 'x'] }],
   [objectSchema({ a: listSchema(stringType) }), { a: [null] }, { a: [null] }],
-  [objectSchema({ a: map({ ...stringType, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
-  [objectSchema({ a: map(stringType) }), { a: { k: null } }, { a: {} }],
-  [objectSchema({ a: map(objectSchema({ b: { ...stringType, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
+  [objectSchema({ a: mapSchema({ ...stringType, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
+  [objectSchema({ a: mapSchema(stringType) }), { a: { k: null } }, { a: {} }],
+  [objectSchema({ a: mapSchema(objectSchema({ b: { ...stringType, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
   [objectSchema({ a: { ...preserveUnknown, default: { x: [1] } } }), {}, { a: { x: [1] } }],
   [objectSchema({ constructor: { ...stringType, default: 'd' } }), {}, { constructor: 'd' }],
 ];
@@ -350,7 +350,7 @@ const keyedByPort: Schema = {
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['port', 'protocol'],
 };
-const port = objectSchema({ port: integer, protocol: { ...stringType, default: 'TCP' } });
+const port = objectSchema({ port: integerType, protocol: { ...stringType, default: 'TCP' } });
 
 t.test('items of sets and map lists are unique', async (t) => {
   const cases: readonly (readonly [Schema, unknown, readonly string[]])[] = [
@@ -371,7 +371,7 @@ t.test('items of sets and map lists are unique', async (t) => {
       ['x[1]: Duplicate value: {"port":1,"protocol":"TCP"}'],
     ],
     [
-      map(listSchema(stringType, { 'x-kubernetes-list-type': 'set' })),
+      mapSchema(listSchema(stringType, { 'x-kubernetes-list-type': 'set' })),
       { k: ['a', 'a'] },
       ['x[k][1]: Duplicate value: "a"'],
     ],

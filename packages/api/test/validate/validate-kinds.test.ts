@@ -54,26 +54,26 @@ t.test('validation of object names by kind', async (t) => {
 });
 
 t.test('validation of labels and annotations', async (t) => {
-  const metadata = (overrides: object) =>
+  const metadataErrors = (overrides: object) =>
     validationErrors(configMapKind, { metadata: { name: 'x', ...overrides } }).map(shorten);
   t.strictSame(
-    metadata({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
+    metadataErrors({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
     [],
   );
-  t.strictSame(metadata({ labels: { '': 'a' } }), [
+  t.strictSame(metadataErrors({ labels: { '': 'a' } }), [
     'metadata.labels: Invalid value: "": name part must be non-empty',
     'metadata.labels: Invalid value: "": name part',
   ]);
-  t.strictSame(metadata({ labels: { '/a': '', 'A/a': '' } }), [
+  t.strictSame(metadataErrors({ labels: { '/a': '', 'A/a': '' } }), [
     'metadata.labels: Invalid value: "/a": prefix part must be non-empty',
     'metadata.labels: Invalid value: "A/a": prefix part a lowercase RFC 1123 subdomain',
   ]);
-  t.strictSame(metadata({ labels: { [`${'a'.repeat(64)}`]: 'x'.repeat(64) } }), [
+  t.strictSame(metadataErrors({ labels: { [`${'a'.repeat(64)}`]: 'x'.repeat(64) } }), [
     `metadata.labels: Invalid value: "${'a'.repeat(64)}": name part must be no more than 63 characters`,
     `metadata.labels: Invalid value: "${'x'.repeat(64)}": must be no more than 63 characters`,
   ]);
-  t.strictSame(metadata({ labels: { a: '-' } }), ['metadata.labels: Invalid value: "-": a valid label']);
-  t.strictSame(metadata({ annotations: { a: 'x'.repeat(262_144) } }), [
+  t.strictSame(metadataErrors({ labels: { a: '-' } }), ['metadata.labels: Invalid value: "-": a valid label']);
+  t.strictSame(metadataErrors({ annotations: { a: 'x'.repeat(262_144) } }), [
     'metadata.annotations: Too long: may not be more than 262144 bytes',
   ]);
 });

@@ -375,7 +375,7 @@ t.test('containers of a pod cannot be added or removed', async (t) => {
 });
 
 t.test('validation of a pod with very long lists takes linear time', async (t) => {
-  const buildLongList = <T>(item: (index: number) => T) => Array.from({ length: 20_000 }, (_, index) => item(index));
+  const buildLongList = <T>(buildItem: (index: number) => T) => Array.from({ length: 20_000 }, (_, index) => buildItem(index));
   const pod = podWith(
     {
       tolerations: buildLongList((index) => ({ key: `a${index}`, operator: 'Exists' })),

@@ -6,7 +6,7 @@ import { findResourceByName } from '../../src/index.js';
 import { validationErrors } from '../support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const jobPod = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
 const scaleTarget = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
 const storage = { resources: { requests: { storage: '1Gi' } } };
@@ -29,7 +29,7 @@ const encodedCsr = Buffer.from(
   '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
 ).toString('base64');
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
-const ingressSpec = (pathOverrides: object) => ({
+const ingressSpecWith = (pathOverrides: object) => ({
   rules: [
     {
       http: {
@@ -94,7 +94,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ['ds', { spec: { selector, template } }, []],
   [
     'ds',
-    { spec: { selector, template: jobPod } },
+    { spec: { selector, template: jobPodTemplate } },
     [
       'spec.template.metadata.labels: Invalid value: null: `selector` does not match template `labels`',
       'spec.template.spec.restartPolicy: Unsupported value: "Never": supported values: "Always"',
@@ -119,7 +119,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     { spec: { selector: { a: 'c' }, template } },
     ['spec.template.metadata.labels: Invalid value: {"a":"b"}: `selector` does not match template `labels`'],
   ],
-  ['job', { spec: { template: jobPod } }, []],
+  ['job', { spec: { template: jobPodTemplate } }, []],
   [
     'job',
     { spec: { template } },
@@ -127,12 +127,12 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   [
     'job',
-    { spec: { template: jobPod, completionMode: 'Indexed', parallelism: 2 } },
+    { spec: { template: jobPodTemplate, completionMode: 'Indexed', parallelism: 2 } },
     ['spec.completions: Required value: when completion mode is Indexed'],
   ],
   [
     'job',
-    { spec: { template: jobPod, backoffLimit: -1, ttlSecondsAfterFinished: -2 } },
+    { spec: { template: jobPodTemplate, backoffLimit: -1, ttlSecondsAfterFinished: -2 } },
     [
       'spec.backoffLimit: Invalid value: -1: must be greater than or equal to 0',
       'spec.ttlSecondsAfterFinished: Invalid value: -2: must be greater than or equal to 0',
@@ -146,14 +146,14 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.template.spec.containers: Required value',
     ],
   ],
-  ['cj', { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPod } } } }, []],
+  ['cj', { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPodTemplate } } } }, []],
   [
     'cj',
     {
       spec: {
         schedule: '@hourly',
         timeZone: 'Europe/Berlin',
-        jobTemplate: { spec: { template: jobPod } },
+        jobTemplate: { spec: { template: jobPodTemplate } },
       },
     },
     [],
@@ -164,7 +164,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       spec: {
         schedule: '61 * * * *',
         timeZone: 'Nowhere/X',
-        jobTemplate: { spec: { template: jobPod } },
+        jobTemplate: { spec: { template: jobPodTemplate } },
       },
     },
     [
@@ -178,7 +178,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       spec: {
         schedule: '* * *',
         concurrencyPolicy: 'X',
-        jobTemplate: { spec: { template: jobPod } },
+        jobTemplate: { spec: { template: jobPodTemplate } },
       },
     },
     [
@@ -190,7 +190,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'cj',
     {
       metadata: { name: 'a'.repeat(53) },
-      spec: { schedule: '@daily', jobTemplate: { spec: { template: jobPod } } },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template: jobPodTemplate } } },
     },
     [`metadata.name: Invalid value: "${'a'.repeat(53)}": must be no more than 52 characters`],
   ],
@@ -230,7 +230,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'job',
     {
       spec: {
-        template: { spec: { ...jobPod.spec, restartPolicy: 'OnFailure' } },
+        template: { spec: { ...jobPodTemplate.spec, restartPolicy: 'OnFailure' } },
         podFailurePolicy: { rules: [] },
         maxFailedIndexes: 1,
       },
@@ -318,16 +318,16 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     ],
   ],
   ['csinodes', { spec: { drivers: [{ name: 'a' }] } }, ['spec.drivers[0].nodeID: Required value']],
-  ['ing', { spec: ingressSpec({}) }, []],
+  ['ing', { spec: ingressSpecWith({}) }, []],
   ['ing', { spec: {} }, ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified']],
   [
     'ing',
-    { spec: ingressSpec({ pathType: undefined, path: 'x' }) },
+    { spec: ingressSpecWith({ pathType: undefined, path: 'x' }) },
     ['spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified'],
   ],
   [
     'ing',
-    { spec: ingressSpec({ backend: { service: { name: 's', port: {} } } }) },
+    { spec: ingressSpecWith({ backend: { service: { name: 's', port: {} } } }) },
     ['spec.rules[0].http.paths[0].backend: Required value: port name or number is required'],
   ],
   [

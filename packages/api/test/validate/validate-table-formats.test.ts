@@ -10,7 +10,7 @@ const withSpec = (baseSpec: object) => (fields: object) => namedObject({ spec: {
 const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const envVarFromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
-const mount = (overrides: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }] });
+const withMount = (overrides: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }] });
 const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
 
 const containerRows: readonly Row[] = [
@@ -38,12 +38,12 @@ const containerRows: readonly Row[] = [
     { envFrom: [{ configMapRef: { name: 'a b' } }] },
     `${containerPath}.envFrom[0].configMapRef.name: Invalid value`,
   ],
-  [mount({ subPath: '..data/file' })],
+  [withMount({ subPath: '..data/file' })],
   [
-    mount({ subPath: '../file' }),
+    withMount({ subPath: '../file' }),
     `${containerPath}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
   ],
-  [mount({ recursiveReadOnly: 'Yes' }), `${containerPath}.volumeMounts.recursiveReadOnly: Unsupported value`],
+  [withMount({ recursiveReadOnly: 'Yes' }), `${containerPath}.volumeMounts.recursiveReadOnly: Unsupported value`],
   [sleep(30)],
   [
     sleep(31),
@@ -79,7 +79,7 @@ const templates: readonly Row[] = [
   ],
 ];
 
-const job = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
+const jobSpec = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
 const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
 const flowSchemaRules = (fields: object) => ({
   rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...fields }] }],
@@ -173,7 +173,7 @@ const tables: readonly Table[] = [
         'spec.template.metadata.labels: Invalid value',
       ],
     ],
-    withSpec(job),
+    withSpec(jobSpec),
   ],
   [
     'poddisruptionbudgets',

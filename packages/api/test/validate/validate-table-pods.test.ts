@@ -9,10 +9,10 @@ const idRangeText = rangeText(0, 2_147_483_647);
 const modeRangeText = 'must be a number between 0 and 0777 (octal), both inclusive';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
-const nodeAffinity = (...matchExpressions: object[]) => ({
+const withNodeAffinity = (...matchExpressions: object[]) => ({
   affinity: { nodeAffinity: { [required]: { nodeSelectorTerms: [{ matchExpressions }] } } },
 });
-const nodePath = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms[0]`;
+const nodeTermPath = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms[0]`;
 const podAffinity = (term: object) => ({ affinity: { podAffinity: { [required]: [term] } } });
 const podAffinityPath = `spec.affinity.podAffinity.${required}[0]`;
 const spread = (overrides: object) => ({
@@ -25,22 +25,22 @@ const volume = (source: object) => ({ serviceAccountName: 'a', volumes: [{ name:
 const volumePath = 'spec.volumes[0]';
 
 const podSpecs: readonly Row[] = [
-  [nodeAffinity({ key: 'a', operator: 'In', values: ['b'] })],
+  [withNodeAffinity({ key: 'a', operator: 'In', values: ['b'] })],
   [
-    nodeAffinity({ key: 'a', operator: 'In' }),
-    `${nodePath}.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
+    withNodeAffinity({ key: 'a', operator: 'In' }),
+    `${nodeTermPath}.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ],
   [
-    nodeAffinity({ key: 'a', operator: 'Exists', values: ['b'] }),
-    `${nodePath}.matchExpressions[0].values: Forbidden: may not be specified when \`operator\` is 'Exists' or 'DoesNotExist'`,
+    withNodeAffinity({ key: 'a', operator: 'Exists', values: ['b'] }),
+    `${nodeTermPath}.matchExpressions[0].values: Forbidden: may not be specified when \`operator\` is 'Exists' or 'DoesNotExist'`,
   ],
   [
-    nodeAffinity({ key: 'a', operator: 'Gt', values: ['1', '2'] }),
-    `${nodePath}.matchExpressions[0].values: Required value: must be specified single value when \`operator\` is 'Lt' or 'Gt'`,
+    withNodeAffinity({ key: 'a', operator: 'Gt', values: ['1', '2'] }),
+    `${nodeTermPath}.matchExpressions[0].values: Required value: must be specified single value when \`operator\` is 'Lt' or 'Gt'`,
   ],
   [
-    nodeAffinity({ key: 'a', operator: 'Near' }),
-    `${nodePath}.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
+    withNodeAffinity({ key: 'a', operator: 'Near' }),
+    `${nodeTermPath}.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
   ],
   [
     { affinity: { nodeAffinity: { [required]: { nodeSelectorTerms: [] } } } },
@@ -56,7 +56,7 @@ const podSpecs: readonly Row[] = [
         },
       },
     },
-    `${nodePath}.matchFields[0].key: Invalid value: "metadata.uid": not a valid field selector key`,
+    `${nodeTermPath}.matchFields[0].key: Invalid value: "metadata.uid": not a valid field selector key`,
   ],
   [
     {
@@ -70,7 +70,7 @@ const podSpecs: readonly Row[] = [
         },
       },
     },
-    `${nodePath}.matchFields[0].values: Required value: must be only one value when \`operator\` is 'In' or 'NotIn' for node field selector`,
+    `${nodeTermPath}.matchFields[0].values: Required value: must be only one value when \`operator\` is 'In' or 'NotIn' for node field selector`,
   ],
   [
     { affinity: { nodeAffinity: { [preferred]: [{ weight: 101, preference: {} }] } } },
@@ -305,12 +305,12 @@ const podSpecs: readonly Row[] = [
 ];
 
 const containerPath = 'spec.containers[0]';
-const limits = (amounts: object) => ({ resources: { limits: amounts } });
+const withLimits = (amounts: object) => ({ resources: { limits: amounts } });
 const probe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
 const containerRows: readonly Row[] = [
-  [limits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
+  [withLimits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
   [
-    limits({ gpu: '1' }),
+    withLimits({ gpu: '1' }),
     `${containerPath}.resources.limits[gpu]: Invalid value: "gpu": must be a standard resource type or fully qualified`,
     `${containerPath}.resources.limits[gpu]: Invalid value: "gpu": must be a standard resource for containers`,
     `${containerPath}.resources.requests[gpu]: Invalid value: "gpu": must be a standard resource type or fully qualified`,
@@ -338,7 +338,7 @@ const containerRows: readonly Row[] = [
     `${containerPath}.resources.requests[e.com/gpu]: Invalid value: "500m": must be an integer`,
   ],
   [
-    limits({ 'hugepages-2Mi': '4Mi' }),
+    withLimits({ 'hugepages-2Mi': '4Mi' }),
     `${containerPath}.resources: Forbidden: HugePages require cpu or memory`,
   ],
   [
@@ -405,9 +405,9 @@ const containerRows: readonly Row[] = [
   ],
   [{ ports: [{ containerPort: 80, hostIP: 'x' }] }],
 ];
-const withVolume = (spec: object, mount: object) =>
-  podWith({ volumes: [{ name: 'v', emptyDir: {} }], ...spec }, mount);
-const mounts: readonly Row[] = [
+const withVolume = (spec: object, containerFields: object) =>
+  podWith({ volumes: [{ name: 'v', emptyDir: {} }], ...spec }, containerFields);
+const mountRows: readonly Row[] = [
   [
     { volumeMounts: [{ name: 'v', mountPath: '/x', subPath: '/a' }] },
     `${containerPath}.volumeMounts.subPath: Invalid value: "/a": must be a relative path`,
@@ -435,7 +435,7 @@ testTables(
   [
     ['pods', podSpecs, (fields) => podWith(fields)],
     ['pods', containerRows, (fields) => podWith({}, fields)],
-    ['pods', mounts, (fields) => withVolume({}, fields)],
+    ['pods', mountRows, (fields) => withVolume({}, fields)],
   ],
   90,
 );

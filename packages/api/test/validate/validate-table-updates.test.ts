@@ -7,7 +7,7 @@ import { validationErrors, podWith } from '../support.js';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
 const keyExists = (key: string) => ({ key, operator: 'Exists' });
-const nodeAffinity = (...requirementsByTerm: object[][]) => ({
+const withNodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
     nodeAffinity: {
       [required]: { nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })) },
@@ -60,25 +60,25 @@ const rows: readonly Row[] = [
     gatedPod({ nodeSelector: { a: '2' } }),
     'spec.nodeSelector: Invalid value: {"a":"2"}: only additions',
   ],
-  ['a gated pod may get a node affinity', 'pods', gatedPod(), gatedPod(nodeAffinity([keyExists('a')], [keyExists('b')]))],
+  ['a gated pod may get a node affinity', 'pods', gatedPod(), gatedPod(withNodeAffinity([keyExists('a')], [keyExists('b')]))],
   [
     'a node affinity term may get another requirement',
     'pods',
-    gatedPod(nodeAffinity([keyExists('a')])),
-    gatedPod(nodeAffinity([keyExists('a'), keyExists('b')])),
+    gatedPod(withNodeAffinity([keyExists('a')])),
+    gatedPod(withNodeAffinity([keyExists('a'), keyExists('b')])),
   ],
   [
     'a node affinity term may not lose a requirement',
     'pods',
-    gatedPod(nodeAffinity([keyExists('a')])),
-    gatedPod(nodeAffinity([keyExists('b')])),
+    gatedPod(withNodeAffinity([keyExists('a')])),
+    gatedPod(withNodeAffinity([keyExists('b')])),
     `${terms}[0]: Invalid`,
   ],
   [
     'a node affinity may not get another term, which would allow more nodes',
     'pods',
-    gatedPod(nodeAffinity([keyExists('a')])),
-    gatedPod(nodeAffinity([keyExists('a')], [keyExists('b')])),
+    gatedPod(withNodeAffinity([keyExists('a')])),
+    gatedPod(withNodeAffinity([keyExists('a')], [keyExists('b')])),
     `${terms}: Invalid`,
   ],
   ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinity), immutableError],

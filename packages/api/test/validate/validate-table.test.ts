@@ -114,7 +114,7 @@ const withSuccessRules = (rules: object[]) => ({
   successPolicy: { rules },
 });
 const successRulePath = 'spec.successPolicy.rules[0]';
-const jobs: readonly Row[] = [
+const jobRows: readonly Row[] = [
   [withFailureRule({ action: 'FailJob', onExitCodes: { operator: 'In', values: [1, 2] } })],
   [
     withFailureRule({ action: 'FailJob' }),
@@ -249,8 +249,8 @@ const backend = { service: { name: 's', port: { number: 1 } } };
 const ingressSpec = (pathOverrides: object, rule: object = {}) => ({
   rules: [{ ...rule, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...pathOverrides }] } }],
 });
-const ingressPath = 'spec.rules[0].http.paths[0].path';
-const ingresses: readonly Row[] = [
+const pathFieldPath = 'spec.rules[0].http.paths[0].path';
+const ingressRows: readonly Row[] = [
   [ingressSpec({}, { host: '*.e.com' })],
   [
     ingressSpec({}, { host: '*.*.com' }),
@@ -260,9 +260,9 @@ const ingresses: readonly Row[] = [
     ingressSpec({}, { host: '1.2.3.4' }),
     'spec.rules[0].host: Invalid value: "1.2.3.4": must be a DNS name, not an IP address',
   ],
-  [ingressSpec({ path: 'x' }), `${ingressPath}: Invalid value: "x": must be an absolute path`],
-  [ingressSpec({ path: '/a//b' }), `${ingressPath}: Invalid value: "/a//b": must not contain '//'`],
-  [ingressSpec({ path: '/a/..' }), `${ingressPath}: Invalid value: "/a/..": cannot end with '/..'`],
+  [ingressSpec({ path: 'x' }), `${pathFieldPath}: Invalid value: "x": must be an absolute path`],
+  [ingressSpec({ path: '/a//b' }), `${pathFieldPath}: Invalid value: "/a//b": must not contain '//'`],
+  [ingressSpec({ path: '/a/..' }), `${pathFieldPath}: Invalid value: "/a/..": cannot end with '/..'`],
   [
     ingressSpec({ pathType: 'Regex' }),
     'spec.rules[0].http.paths[0].pathType: Unsupported value: "Regex": supported values: "Exact", "ImplementationSpecific", "Prefix"',
@@ -363,27 +363,27 @@ const quotas: readonly Row[] = [
     "spec.scopeSelector.matchExpressions.values: Required value: must be at least one value when `operator` is 'In' or 'NotIn' for scope selector",
   ],
 ];
-const item = (overrides: object, type = 'Container') => ({ limits: [{ type, ...overrides }] });
-const limitRanges: readonly Row[] = [
-  [item({ min: { cpu: '1' }, max: { cpu: '2' } })],
+const limitRangeSpec = (overrides: object, type = 'Container') => ({ limits: [{ type, ...overrides }] });
+const limitRangeRows: readonly Row[] = [
+  [limitRangeSpec({ min: { cpu: '1' }, max: { cpu: '2' } })],
   [
-    item({ min: { cpu: '3' }, max: { cpu: '2' } }, 'Pod'),
+    limitRangeSpec({ min: { cpu: '3' }, max: { cpu: '2' } }, 'Pod'),
     'spec.limits[0].min[cpu]: Invalid value: "3": min value 3 is greater than max value 2',
   ],
   [
-    item({ default: { cpu: '1' } }, 'Pod'),
+    limitRangeSpec({ default: { cpu: '1' } }, 'Pod'),
     "spec.limits[0].default: Forbidden: may not be specified when `type` is 'Pod'",
   ],
   [
-    item({ defaultRequest: { cpu: '2' }, default: { cpu: '1' } }),
+    limitRangeSpec({ defaultRequest: { cpu: '2' }, default: { cpu: '1' } }),
     'spec.limits[0].defaultRequest[cpu]: Invalid value: "2": default request value 2 is greater than default limit value 1',
   ],
   [
-    item({ maxLimitRequestRatio: { cpu: '500m' } }),
+    limitRangeSpec({ maxLimitRequestRatio: { cpu: '500m' } }),
     'spec.limits[0].maxLimitRequestRatio[cpu]: Invalid value: "500m": ratio 500m is less than 1',
   ],
   [
-    item({}, 'PersistentVolumeClaim'),
+    limitRangeSpec({}, 'PersistentVolumeClaim'),
     'spec.limits[0].limits: Required value: either minimum or maximum storage value is required, but neither was provided',
   ],
   [{ limits: [{ type: 'Pod' }, { type: 'Pod' }] }, 'spec.limits[1].type: Duplicate value: "Pod"'],
@@ -392,14 +392,14 @@ const limitRanges: readonly Row[] = [
 const spec = (fields: object) => ({ metadata: { name: 'x' }, spec: fields });
 const tables: readonly Table[] = [
   ['services', serviceRows, spec],
-  ['jobs', jobs, spec],
+  ['jobs', jobRows, spec],
   ['hpa', hpaRows, spec],
-  ['ingresses', ingresses, spec],
+  ['ingresses', ingressRows, spec],
   ['netpol', policies, spec],
   ['pvc', pvcRows, spec],
   ['pv', volumes, spec],
   ['quota', quotas, spec],
-  ['limits', limitRanges, spec],
+  ['limits', limitRangeRows, spec],
 ];
 
 // The last argument is the minimum number of rows that the tables must contain.

@@ -2,9 +2,9 @@ import t from 'tap';
 import { findResourceByName, warningsFor } from '../../src/index.js';
 import { decodeWithDefaults, podWith } from '../support.js';
 
-const warningsOf = (kind: string, body: object, oldObject?: object) => {
-  const kindInfo = findResourceByName(kind);
-  if (kindInfo === undefined) throw new Error(`no kind ${kind}`);
+const warningsOf = (resourceName: string, body: object, oldObject?: object) => {
+  const kindInfo = findResourceByName(resourceName);
+  if (kindInfo === undefined) throw new Error(`no kind ${resourceName}`);
   return warningsFor(
     kindInfo,
     decodeWithDefaults(kindInfo, body),
@@ -98,8 +98,8 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
 ];
 
 t.test('deprecated and questionable values produce warnings', async (t) => {
-  for (const [kind, body, expectedWarnings] of rows)
-    t.strictSame(warningsOf(kind, body), expectedWarnings, `${kind} ${JSON.stringify(body)}`);
+  for (const [resourceName, body, expectedWarnings] of rows)
+    t.strictSame(warningsOf(resourceName, body), expectedWarnings, `${resourceName} ${JSON.stringify(body)}`);
 });
 
 t.test('an update of a pod does not repeat its warnings', async (t) => {

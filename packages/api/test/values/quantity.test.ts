@@ -97,6 +97,6 @@ t.test('resources are rounded up to thousandths, unless that would change a stor
   t.equal(rounded(deploymentKind, workload(deploymentKind, '1e-4')), '1e-3');
   t.equal(rounded(deploymentKind, workload(deploymentKind, '1.0001'), stored), '1001m');
   t.equal(rounded(deploymentKind, workload(deploymentKind, '0.0001'), stored), '100u');
-  const owned = { ownerReferences: [{ kind: 'Deployment' }] };
-  t.equal(rounded(replicaSetKind, workload(replicaSetKind, '100u', owned)), '100u');
+  const ownedMetadata = { ownerReferences: [{ kind: 'Deployment' }] };
+  t.equal(rounded(replicaSetKind, workload(replicaSetKind, '100u', ownedMetadata)), '100u');
 });

@@ -53,9 +53,9 @@ t.test('a trailing backslash does not slow down rejecting an unterminated charac
 });
 
 t.test('the cache of compiled patterns is limited by size', async (t) => {
-  const large = (id: number) => `^${id}.{1,1000}${'[a-z]{1,1000}'.repeat(19)}$`;
-  const firstCompiled = compilePattern(large(0));
-  t.equal(compilePattern(large(0)), firstCompiled, 'kept');
-  for (let id = 1; id <= 12; id += 1) compilePattern(large(id));
-  t.not(compilePattern(large(0)), firstCompiled, 'evicted: twelve more patterns exceed the size limit');
+  const largePattern = (id: number) => `^${id}.{1,1000}${'[a-z]{1,1000}'.repeat(19)}$`;
+  const firstCompiled = compilePattern(largePattern(0));
+  t.equal(compilePattern(largePattern(0)), firstCompiled, 'kept');
+  for (let id = 1; id <= 12; id += 1) compilePattern(largePattern(id));
+  t.not(compilePattern(largePattern(0)), firstCompiled, 'evicted: twelve more patterns exceed the size limit');
 });

@@ -20,7 +20,7 @@ const cases: readonly (readonly [text: string, time: string | undefined, micro: 
   ['', undefined, undefined],
 ];
 
-for (const [text, expectedTime, micro] of cases) {
+for (const [text, expectedTime, expectedMicroTime] of cases) {
   t.test(`decoding of the timestamp '${text}'`, async (t) => {
     const tryDecode = (kind: KindInfo, body: object) => {
       try {
@@ -33,6 +33,6 @@ for (const [text, expectedTime, micro] of cases) {
     const metadata = { name: 'x', creationTimestamp: text };
     t.equal(tryDecode(configMapKind, { metadata })?.metadata.creationTimestamp, expectedTime);
     const lease = tryDecode(leaseKind, { metadata: { name: 'x' }, spec: { renewTime: text } });
-    t.equal(JSON.stringify(lease?.spec), micro === undefined ? undefined : `{"renewTime":"${micro}"}`);
+    t.equal(JSON.stringify(lease?.spec), expectedMicroTime === undefined ? undefined : `{"renewTime":"${expectedMicroTime}"}`);
   });
 }

@@ -9,7 +9,7 @@ import {
 import { ArgumentError, canonicalName, toKebabCase } from '../arguments.js';
 import type { FaultType } from '../fault-type.js';
 import { FaultError, type FieldReader, faultLimits, namespacePattern, show } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { booleanSchema, arraySchema, stringSchema, whole } from '../schema.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
@@ -30,7 +30,7 @@ export const apiFaultType: FaultType<ApiFault> = {
   parse: parseApiFault,
   describe: describeApiFault,
   effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
-  scope: { text: describeClients, needs: () => [trafficCarriers.api.component] },
+  scope: { text: describeClients, requiredTargets: () => [trafficCarriers.api.component] },
   properties: {
     effect: { ...stringSchema('For api: the effect on each matching request.'), enum: [...apiEffects] },
     user: stringSchema('For api: only requests from this user.'),
@@ -96,27 +96,27 @@ export const apiFaultType: FaultType<ApiFault> = {
     description:
       'Disrupts matching API requests. An empty field matches all requests, including those from the control plane.',
     fields: [
-      input.text('serviceAccount', 'Service account', 'shop/operator'),
-      input.text('user', 'User', 'operator'),
-      input.text('group', 'Group', 'system:nodes'),
-      input.text('userAgent', 'User agent', 'kubectl'),
+      formField.text('serviceAccount', 'Service account', 'shop/operator'),
+      formField.text('user', 'User', 'operator'),
+      formField.text('group', 'Group', 'system:nodes'),
+      formField.text('userAgent', 'User agent', 'kubectl'),
       {
-        ...input.text('verbs', 'Verbs', 'update, patch'),
+        ...formField.text('verbs', 'Verbs', 'update, patch'),
         toFaultFields: (typed) => ({ verbs: typed.match(/[^\s,]+/g) }),
       },
-      input.text('resource', 'Resource', 'pods/status', 'configmaps'),
-      input.text('namespace', 'Namespace', '', 'default'),
-      input.text('name', 'Name', 'web-*'),
-      input.choice('effect', 'Effect', apiEffects),
+      formField.text('resource', 'Resource', 'pods/status', 'configmaps'),
+      formField.text('namespace', 'Namespace', '', 'default'),
+      formField.text('name', 'Name', 'web-*'),
+      formField.choice('effect', 'Effect', apiEffects),
       {
-        ...input.choice('code', 'Status', apiFaultCodes.map(String)),
+        ...formField.choice('code', 'Status', apiFaultCodes.map(String)),
         shownForEffects: ['fail'],
         toFaultFields: (typed) => ({ code: Number(typed) }),
       },
-      { ...input.number('delayMs', 'Time', 'ms', '2000'), shownForEffects: ['delay', 'lagWatch', 'holdWatch'] },
-      { ...input.number('revision', 'Revision', ''), shownForEffects: ['staleList'] },
-      input.number('skip', 'Skip first', ''),
-      input.number('count', 'How many', ''),
+      { ...formField.number('delayMs', 'Time', 'ms', '2000'), shownForEffects: ['delay', 'lagWatch', 'holdWatch'] },
+      { ...formField.number('revision', 'Revision', ''), shownForEffects: ['staleList'] },
+      formField.number('skip', 'Skip first', ''),
+      formField.number('count', 'How many', ''),
     ],
     submitText: () => 'Disrupt the requests',
   },
@@ -139,8 +139,8 @@ function parseApiFault(fields: FieldReader): ApiFault {
     ),
     ...fields.readFilter('namespace', 'the name of a namespace', namespacePattern),
     ...fields.readFilter('name', 'an object name, or a prefix followed by *', /^([^*]+\*?|\*)$/),
-    ...fields.whole('skip', { least: 0, most: faultLimits.requestsMax }),
-    ...fields.whole('count', { least: 1, most: faultLimits.requestsMax }),
+    ...fields.whole('skip', { min: 0, max: faultLimits.requestsMax }),
+    ...fields.whole('count', { min: 1, max: faultLimits.requestsMax }),
   };
   const { user, serviceAccount, resource = '' } = fault;
   if (user !== undefined && serviceAccount !== undefined)
@@ -168,21 +168,21 @@ function parseEffect(fields: FieldReader): EffectSettings {
   const parsed: EffectSettings = {
     effect,
     ...(effect === 'fail' ? { code: fields.readChoice('code', apiFaultCodes) } : {}),
-    ...fields.whole('retryAfterSeconds', { least: 1, most: faultLimits.delayMsMax / 1_000 }),
-    ...fields.readDuration('delay', { least: 1, most: faultLimits.delayMsMax }),
-    ...fields.whole('revision', { least: 1, most: Number.MAX_SAFE_INTEGER }),
+    ...fields.whole('retryAfterSeconds', { min: 1, max: faultLimits.delayMsMax / 1_000 }),
+    ...fields.readDuration('delay', { min: 1, max: faultLimits.delayMsMax }),
+    ...fields.whole('revision', { min: 1, max: Number.MAX_SAFE_INTEGER }),
     ...(fields.readFlag('anyVersion') ? { anyVersion: true as const } : {}),
   };
-  const onlyFor = (field: string, use: string) => new FaultError(fields.pathOf(field), `is only for ${use}`);
+  const onlyValidForError = (field: string, use: string) => new FaultError(fields.pathOf(field), `is only for ${use}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';
-  if (effect !== 'fail' && fields.take('code') !== undefined) throw onlyFor('code', 'the effect fail');
+  if (effect !== 'fail' && fields.take('code') !== undefined) throw onlyValidForError('code', 'the effect fail');
   if (parsed.code !== 429 && parsed.retryAfterSeconds !== undefined)
-    throw onlyFor('retryAfterSeconds', 'the code 429');
+    throw onlyValidForError('retryAfterSeconds', 'the code 429');
   if (effect !== 'staleList' && parsed.revision !== undefined)
-    throw onlyFor('revision', 'the effect staleList');
-  if (effect !== 'staleList' && parsed.anyVersion) throw onlyFor('anyVersion', 'the effect staleList');
+    throw onlyValidForError('revision', 'the effect staleList');
+  if (effect !== 'staleList' && parsed.anyVersion) throw onlyValidForError('anyVersion', 'the effect staleList');
   if (!needsDelay && effect !== 'holdWatch' && parsed.delayMs !== undefined)
-    throw onlyFor('delay', 'the effects delay, lagWatch and holdWatch');
+    throw onlyValidForError('delay', 'the effects delay, lagWatch and holdWatch');
   if (needsDelay && parsed.delayMs === undefined)
     throw new FaultError(fields.pathOf('delay'), `the effect ${effect} needs a duration, such as 2s`);
   return parsed;

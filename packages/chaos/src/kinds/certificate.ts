@@ -1,5 +1,5 @@
 import type { FaultType, WithDuration } from '../fault-type.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 
 /**
  * Replaces the component's certificate with an expired certificate, and restarts the component. Other
@@ -25,7 +25,7 @@ export const certificateFaultType: FaultType<CertificateFault> = {
   form: {
     title: 'Certificate',
     description: 'The certificate has expired, so other components reject this component’s connections.',
-    fields: [input.target('apiserver-0')],
+    fields: [formField.target('apiserver-0')],
     submitText: ({ target }) => `Expire the certificate of ${target}`,
   },
 };

@@ -1,7 +1,7 @@
 import { kindOf } from '../components.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { durationSchema } from '../schema.js';
 
@@ -20,8 +20,8 @@ export const clockFaultType: FaultType<ClockFault> = {
   parse(fields) {
     const target = fields.readTarget('target');
     const { skewMs } = fields.readDuration('skew', {
-      least: -faultLimits.skewMsMax,
-      most: faultLimits.skewMsMax,
+      min: -faultLimits.skewMsMax,
+      max: faultLimits.skewMsMax,
     });
     if (skewMs === undefined || skewMs === 0)
       throw new FaultError(
@@ -51,7 +51,7 @@ export const clockFaultType: FaultType<ClockFault> = {
   form: {
     title: 'Clock',
     description: 'The component’s clock is skewed.',
-    fields: [input.target('etcd-raft-1'), input.number('skewMs', 'Ahead by', 'ms', '10000')],
+    fields: [formField.target('etcd-raft-1'), formField.number('skewMs', 'Ahead by', 'ms', '10000')],
     submitText: ({ target }) => `Break the clock of ${target}`,
   },
 };

@@ -2,7 +2,7 @@ import { kindOf } from '../components.js';
 import type { DiskDisturbance } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { booleanSchema, durationSchema } from '../schema.js';
 
@@ -17,7 +17,7 @@ export const diskFaultType: FaultType<DiskFault> = {
   parse(fields) {
     const target = fields.readTarget('target');
     const full = fields.readFlag('full');
-    const slow = fields.readDuration('fsyncDelay', { most: faultLimits.delayMsMax });
+    const slow = fields.readDuration('fsyncDelay', { max: faultLimits.delayMsMax });
     if (!full && slow.fsyncDelayMs === undefined)
       throw new FaultError(
         fields.pathOf('fsyncDelay'),
@@ -52,9 +52,9 @@ export const diskFaultType: FaultType<DiskFault> = {
     title: 'Disk',
     description: 'Each fsync takes longer, or the disk is full.',
     fields: [
-      input.target('etcd-raft-1'),
-      input.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),
-      { ...input.flag('full', 'Disk full'), toFaultFields: () => ({ full: true, fsyncDelayMs: undefined }) },
+      formField.target('etcd-raft-1'),
+      formField.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),
+      { ...formField.flag('full', 'Disk full'), toFaultFields: () => ({ full: true, fsyncDelayMs: undefined }) },
     ],
     submitText: ({ target }) => `Break the disk of ${target}`,
   },

@@ -3,7 +3,7 @@ import { kindOf } from '../components.js';
 import { type DnsDisturbance, dnsAnswers } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, show } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { arraySchema } from '../schema.js';
 
@@ -30,7 +30,7 @@ export const dnsFaultType: FaultType<DnsFault> = {
         fields.pathOf('target'),
         `must be a DNS server (dns-0), or dns for all of them, not ${target}`,
       );
-    const delay = fields.readDuration('delay', { most: faultLimits.delayMsMax });
+    const delay = fields.readDuration('delay', { max: faultLimits.delayMsMax });
     const names = fields.readNames('names', faultLimits.namesMax, 'names: [db, api.example.com]');
     const answerText = fields.readString('answer');
     const answer = dnsAnswers.find((candidate) => candidate === answerText);
@@ -54,8 +54,8 @@ export const dnsFaultType: FaultType<DnsFault> = {
   },
   describe(fault) {
     const { target, delayMs, answer, names = [] } = fault;
-    const late = delayMs === undefined ? [] : [`${formatDuration(delayMs)} late`];
-    const effectTexts = [...late, ...(answer === undefined ? [] : [responseDescriptions[answer]])];
+    const delayTexts = delayMs === undefined ? [] : [`${formatDuration(delayMs)} late`];
+    const effectTexts = [...delayTexts, ...(answer === undefined ? [] : [responseDescriptions[answer]])];
     const namesSuffix = names.length === 0 ? '' : ` for ${names.join(', ')}`;
     return `answers of ${target}${namesSuffix}: ${effectTexts.join(', ')}`;
   },
@@ -84,14 +84,14 @@ export const dnsFaultType: FaultType<DnsFault> = {
     title: 'DNS',
     description: 'DNS responses are delayed, dropped or wrong.',
     fields: [
-      input.target('dns'),
-      input.number('delayMs', 'Later by', 'ms'),
+      formField.target('dns'),
+      formField.number('delayMs', 'Later by', 'ms'),
       {
-        ...input.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
+        ...formField.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
         toFaultFields: (typed) => ({ answer: dnsAnswers.find((candidate) => candidate === typed) }),
       },
       {
-        ...input.text('names', 'Only for these names', 'db, api.example.com'),
+        ...formField.text('names', 'Only for these names', 'db, api.example.com'),
         toFaultFields: (typed) => ({ names: parseCommaList(typed) }),
       },
     ],

@@ -2,7 +2,7 @@ import { kindOf } from '../components.js';
 import type { Effect, Resolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import type { NetworkCut } from '../node-fault.js';
 import { requireTargetOf, selectsPods } from '../place.js';
 import {
@@ -27,7 +27,7 @@ export interface IsolateFault extends WithDuration {
   readonly oneWay?: boolean;
 }
 
-export const isolate: FaultType<IsolateFault> = {
+export const isolateFaultType: FaultType<IsolateFault> = {
   kind: 'isolate',
   parse: (fields) => ({
     kind: 'isolate',
@@ -37,7 +37,7 @@ export const isolate: FaultType<IsolateFault> = {
   }),
   describe: ({ target, from, oneWay }) =>
     `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
-  lookups: ({ target, from }) => ({ targets: [target], inspects: true, services: from && [from] }),
+  lookups: ({ target, from }) => ({ targets: [target], needsNodeFacts: true, services: from && [from] }),
   effects(fault, cluster) {
     const cut: NetworkCut = {
       action: 'cut',
@@ -61,9 +61,9 @@ export const isolate: FaultType<IsolateFault> = {
     title: 'Isolate',
     description: 'The node or pod keeps running, but no traffic enters or leaves it.',
     fields: [
-      input.text('target', 'Node or pods', 'node-1, zone=a, pod/db-0 or role=primary', 'node-1'),
-      { ...input.flag('fromApi', 'Only from the API'), toFaultFields: () => ({ from: 'api' }) },
-      input.flag('oneWay', 'Only outgoing packets'),
+      formField.text('target', 'Node or pods', 'node-1, zone=a, pod/db-0 or role=primary', 'node-1'),
+      { ...formField.flag('fromApi', 'Only from the API'), toFaultFields: () => ({ from: 'api' }) },
+      formField.flag('oneWay', 'Only outgoing packets'),
     ],
     submitText: ({ target }) => `Isolate ${target}`,
   },
@@ -95,14 +95,14 @@ function nodeEffects(
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
   const peers = cluster.instanceNames.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
   const blockLink = (instance: string, to: string): Effect => ({ kind: 'link', at: instance, to, fault: { blocked: true } });
-  const links = nodes
+  const linkEffects = nodes
     .flatMap((node) => componentsOnNodeNetwork(cluster, node))
-    .flatMap((member) =>
-      peers.flatMap((peer) => [blockLink(member, peer), ...(oneWay ? [] : [blockLink(peer, member)])]),
+    .flatMap((component) =>
+      peers.flatMap((peer) => [blockLink(component, peer), ...(oneWay ? [] : [blockLink(peer, component)])]),
     );
   return [
     ...nodes.map((instance): Effect => ({ kind: 'node', at: instance, fault: cut })),
-    ...links,
+    ...linkEffects,
     ...(from === undefined ? nodes.flatMap((node) => nodeControllerCuts(cluster, node)) : []),
     ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: allAddresses }, oneWay) : []),
   ];

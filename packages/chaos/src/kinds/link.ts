@@ -2,7 +2,7 @@ import { parseCommaList, splitTargets } from '../arguments.js';
 import type { LinkDisturbance } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
 import { booleanSchema, arraySchema, rate, stringSchema, durationSchema } from '../schema.js';
 
@@ -22,14 +22,14 @@ export interface LinkFault extends WithDuration, LinkDisturbance {
   readonly messages?: readonly string[];
 }
 
-export const link: FaultType<LinkFault> = {
+export const linkFaultType: FaultType<LinkFault> = {
   kind: 'link',
   parse(fields) {
     const blocked = fields.readFlag('blocked');
     const messages = fields.readNames('messages', faultLimits.messagesMax);
     const disturbance: LinkDisturbance = {
-      ...fields.readDuration('delay', { most: faultLimits.delayMsMax }),
-      ...fields.readDuration('jitter', { most: faultLimits.delayMsMax }),
+      ...fields.readDuration('delay', { max: faultLimits.delayMsMax }),
+      ...fields.readDuration('jitter', { max: faultLimits.delayMsMax }),
       ...fields.rate('lossRate'),
       ...fields.rate('duplicateRate'),
       ...fields.rate('reorderRate'),
@@ -54,9 +54,9 @@ export const link: FaultType<LinkFault> = {
       resolveEndpoint(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
     );
     const fault = messages === undefined ? disturbance : { ...disturbance, kinds: messages };
-    return cluster.links(pairs, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));
+    return cluster.faultableLinks(pairs, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));
   },
-  scope: { text: ({ from, to }) => `${from} -> ${to}`, needs: ({ from, to }) => [from, to] },
+  scope: { text: ({ from, to }) => `${from} -> ${to}`, requiredTargets: ({ from, to }) => [from, to] },
   properties: {
     from: stringSchema(
       "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*. For isolate: api.",
@@ -114,20 +114,20 @@ export const link: FaultType<LinkFault> = {
     title: 'Link',
     description: 'Messages from one component to another are dropped, delayed or throttled.',
     fields: [
-      { name: 'from', label: 'From', type: 'link-end', initial: 'etcd-raft-0' },
-      { name: 'to', label: 'To', type: 'link-end', initial: '*' },
-      input.number('delayMs', 'Delay', 'ms'),
-      input.number('jitterMs', 'Jitter', 'ms'),
-      { ...input.number('lossPercent', 'Loss', '%'), toFaultFields: (typed) => ({ lossRate: Number(typed) * 0.01 }) },
+      { name: 'from', label: 'From', type: 'link-end', initialValue: 'etcd-raft-0' },
+      { name: 'to', label: 'To', type: 'link-end', initialValue: '*' },
+      formField.number('delayMs', 'Delay', 'ms'),
+      formField.number('jitterMs', 'Jitter', 'ms'),
+      { ...formField.number('lossPercent', 'Loss', '%'), toFaultFields: (typed) => ({ lossRate: Number(typed) * 0.01 }) },
       {
-        ...input.number('bandwidthKib', 'Bandwidth', 'KiB/s'),
+        ...formField.number('bandwidthKib', 'Bandwidth', 'KiB/s'),
         toFaultFields: (typed) => ({ bandwidthBytesPerSecond: Number(typed) * 1_024 }),
       },
       {
-        ...input.text('messages', 'Only these messages', 'AppendEntries, watch pods'),
+        ...formField.text('messages', 'Only these messages', 'AppendEntries, watch pods'),
         toFaultFields: (typed) => ({ messages: parseCommaList(typed) }),
       },
-      input.flag('blocked', 'Block'),
+      formField.flag('blocked', 'Block'),
     ],
     submitText: () => 'Break the link',
   },

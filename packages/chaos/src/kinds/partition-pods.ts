@@ -12,17 +12,17 @@ const clusterServices: readonly { readonly service: ClusterService; readonly kin
   { service: 'dns', kind: 'dns' },
 ];
 
-const ofKind = (instances: readonly string[], kind: string) => instances.filter((name) => kindOf(name) === kind);
+const filterByKind = (instances: readonly string[], kind: string) => instances.filter((name) => kindOf(name) === kind);
 
-export const nodesAmong = (instances: readonly string[]): string[] => ofKind(instances, 'kubelet');
+export const nodesAmong = (instances: readonly string[]): string[] => filterByKind(instances, 'kubelet');
 
 /** Returns the effects that make kubelets and kube-proxies block pod traffic between the groups. */
 export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Effect[] {
   return groups.flatMap((group, index) => {
     const peers = peersOf(separatedInstances(groups, index, oneWay), cluster);
     // A one-way partition blocks only the traffic from the first group to the other groups.
-    const oneDirection = index === 0 ? 'out' : 'in';
-    const fault: NetworkCut = { action: 'cut', peers, direction: oneWay ? oneDirection : 'both' };
+    const oneWayDirection = index === 0 ? 'out' : 'in';
+    const fault: NetworkCut = { action: 'cut', peers, direction: oneWay ? oneWayDirection : 'both' };
     const capableNodes = nodesAmong(group).filter(
       (node) => unsupportedReason(cluster, node, 'cut') === undefined,
     );
@@ -43,7 +43,7 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
       if (problem !== undefined) return [`the pods of ${node} keep their direct connections: ${problem}`];
       const separatedNames = separatedInstances(groups, index, oneWay);
       const reachable = clusterServices
-        .filter(({ kind }) => ofKind(separatedNames, kind).length > 0)
+        .filter(({ kind }) => filterByKind(separatedNames, kind).length > 0)
         .filter(
           ({ service, kind }) =>
             !hasAllOfKind(separatedNames, kind, cluster) || requireLookupResults(cluster).peers(service).length === 0,
@@ -63,7 +63,7 @@ function separatedInstances(groups: Groups, index: number, oneWay: boolean): str
 }
 
 function hasAllOfKind(instances: readonly string[], kind: string, cluster: Resolver): boolean {
-  return ofKind(cluster.instanceNames, kind).every((name) => instances.includes(name));
+  return filterByKind(cluster.instanceNames, kind).every((name) => instances.includes(name));
 }
 
 function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
@@ -78,9 +78,9 @@ function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
  * each have one Service address, which is blocked only if `instances` contains all instances behind it.
  */
 function peersOf(instances: readonly string[], cluster: Resolver): Peer[] {
-  const lost = clusterServices.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
+  const unreachableServices = clusterServices.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
   return [
     ...rangesOf(instances, cluster).map((range) => ({ range })),
-    ...lost.flatMap(({ service }) => requireLookupResults(cluster).peers(service)),
+    ...unreachableServices.flatMap(({ service }) => requireLookupResults(cluster).peers(service)),
   ];
 }

@@ -3,7 +3,7 @@ import { isObserver, kindOf } from '../components.js';
 import type { Effect, Resolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { parsePlacementTarget, requireTargetOf } from '../place.js';
 import { booleanSchema, arraySchema } from '../schema.js';
 import { componentsOnNode, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
@@ -54,7 +54,7 @@ export const partition: FaultType<PartitionFault> = {
     return `partition ${groups.join(fault.oneWay === true ? ' -x-> ' : ' | ')}${suffix}`;
   },
   lookups: ({ groups, wholeNode }) =>
-    wholeNode === true ? { targets: groups.flat(), inspects: true, services: ['api', 'dns'] } : undefined,
+    wholeNode === true ? { targets: groups.flat(), needsNodeFacts: true, services: ['api', 'dns'] } : undefined,
   /**
    * Blocks sending at both ends, so that the partition is complete even if the chaos engine can reach only
    * one end.
@@ -75,10 +75,10 @@ export const partition: FaultType<PartitionFault> = {
     const cutsPods = cutEffects.some(
       (cut) => cut.kind === 'node' && cut.fault.action === 'cut' && cut.fault.peers?.length,
     );
-    const links = cluster
-      .links(pairs, 'groups', { mayBeEmpty: cutsPods })
+    const linkEffects = cluster
+      .faultableLinks(pairs, 'groups', { mayBeEmpty: cutsPods })
       .map(({ from, to }): Effect => ({ kind: 'link', at: from, to, fault: { blocked: true } }));
-    return [...links, ...cutEffects];
+    return [...linkEffects, ...cutEffects];
   },
   warnings(fault, cluster) {
     const resolved = resolveGroups(fault, cluster);
@@ -88,7 +88,7 @@ export const partition: FaultType<PartitionFault> = {
   },
   scope: {
     text: ({ groups }) => groups.map((memberNames) => memberNames.join(',')).join(' / '),
-    needs: ({ groups }) => groups.flat(),
+    requiredTargets: ({ groups }) => groups.flat(),
   },
   properties: {
     groups: arraySchema(
@@ -113,7 +113,7 @@ export const partition: FaultType<PartitionFault> = {
     description: 'No messages pass between the groups.',
     fields: [
       {
-        ...input.text(
+        ...formField.text(
           'groups',
           'Groups',
           'commas between names, / between groups',
@@ -121,8 +121,8 @@ export const partition: FaultType<PartitionFault> = {
         ),
         toFaultFields: (typed) => ({ groups: splitAtSlashes(typed).map(parseGroup) }),
       },
-      input.flag('oneWay', 'Only messages from the first group'),
-      input.flag('wholeNode', 'Whole nodes, with their pods'),
+      formField.flag('oneWay', 'Only messages from the first group'),
+      formField.flag('wholeNode', 'Whole nodes, with their pods'),
     ],
     submitText: () => 'Separate the groups',
   },

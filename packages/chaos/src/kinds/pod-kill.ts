@@ -1,7 +1,7 @@
 import type { PodSelection } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, podNamePattern } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { stringSchema, whole } from '../schema.js';
 
 /** Deletes pods without a grace period. */
@@ -25,7 +25,7 @@ export const podKill: FaultType<PodFault> = {
       namespace,
       ...(selector === undefined ? {} : { selector }),
       ...(name === undefined ? {} : { name }),
-      ...fields.whole('count', { least: 1, most: faultLimits.podsMax }),
+      ...fields.whole('count', { min: 1, max: faultLimits.podsMax }),
     };
   },
   describe(fault) {
@@ -34,7 +34,7 @@ export const podKill: FaultType<PodFault> = {
     return `kill ${count === 1 ? 'a pod' : `${count} pods`} of ${namespace}/${selector ?? ''}`;
   },
   effects: (fault) => [{ kind: 'pods', at: describePods(fault), fault }],
-  scope: { text: describePods, needs: () => [] },
+  scope: { text: describePods, requiredTargets: () => [] },
   properties: {
     namespace: stringSchema('For pods: their namespace. For api: only requests in this namespace.'),
     selector: stringSchema('For pods: a label selector such as app=web.'),
@@ -64,9 +64,9 @@ export const podKill: FaultType<PodFault> = {
     title: 'Pods',
     description: 'Deletes pods without a grace period.',
     fields: [
-      input.text('namespace', 'Namespace', '', 'default'),
-      input.text('selector', 'Selector', 'app=web'),
-      input.number('count', 'How many', '', '1'),
+      formField.text('namespace', 'Namespace', '', 'default'),
+      formField.text('selector', 'Selector', 'app=web'),
+      formField.number('count', 'How many', '', '1'),
     ],
     submitText: () => 'Kill pods',
   },

@@ -4,7 +4,7 @@ import { ArgumentError, type FaultOptions } from '../arguments.js';
 import { linkSegmentOf } from '../composition.js';
 import type { FaultType } from '../fault-type.js';
 import { FaultError, type FieldReader, faultLimits } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
@@ -15,13 +15,13 @@ import { trafficCarriers, trafficEffects } from '../traffic.js';
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;
 
 const podSetInputs = [
-  input.text('from', 'Between these pods', 'db-0, shop/app=db or shop/*'),
-  input.text('to', 'And these', 'app=db'),
+  formField.text('from', 'Between these pods', 'db-0, shop/app=db or shop/*'),
+  formField.text('to', 'And these', 'app=db'),
 ];
 
 const podScope: NonNullable<FaultType<PodNetworkFault>['scope']> = {
   text: ({ from, to, oneWay }) => [from, to].map(describePodSet).join(oneWay === true ? ' -> ' : ' <-> '),
-  needs: ({ kind }) => [trafficCarriers[kind].component],
+  requiredTargets: ({ kind }) => [trafficCarriers[kind].component],
 };
 
 const sharedDefinition: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'scope'> = {
@@ -47,7 +47,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
   form: {
     title: 'Pod partition',
     description: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
-    fields: [...podSetInputs, input.flag('oneWay', 'Only connections from the first')],
+    fields: [...podSetInputs, formField.flag('oneWay', 'Only connections from the first')],
     submitText: () => 'Separate the pods',
   },
 };
@@ -57,7 +57,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
   kind: 'podDelay',
   parse(fields) {
     const sides = parseSides(fields);
-    const { delayMs } = fields.readDuration('delay', { least: 1, most: faultLimits.delayMsMax });
+    const { delayMs } = fields.readDuration('delay', { min: 1, max: faultLimits.delayMsMax });
     if (delayMs === undefined) throw new FaultError(fields.pathOf('delay'), 'must be a duration such as 200ms');
     return { kind: 'podDelay', ...sides, delayMs };
   },
@@ -68,8 +68,8 @@ export const podDelay: FaultType<PodNetworkFault> = {
     examples: ['pod-delay shop/app=web shop/app=db --delay 200ms'],
     toFields(positionals, options) {
       // With an option that only podLink supports, the command injects a podLink fault instead.
-      const isLink = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
-      return { ...argumentsToFields('pod-delay', positionals, options), ...(isLink ? { kind: 'podLink' } : {}) };
+      const hasPodLinkOptions = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
+      return { ...argumentsToFields('pod-delay', positionals, options), ...(hasPodLinkOptions ? { kind: 'podLink' } : {}) };
     },
   },
   form: {
@@ -77,8 +77,8 @@ export const podDelay: FaultType<PodNetworkFault> = {
     description: 'Data between two sets of pods arrives late, in each direction.',
     fields: [
       ...podSetInputs,
-      input.number('delayMs', 'Delay', 'ms', '200'),
-      input.flag('oneWay', 'Only data from the first'),
+      formField.number('delayMs', 'Delay', 'ms', '200'),
+      formField.flag('oneWay', 'Only data from the first'),
     ],
     submitText: () => 'Delay the data',
   },
@@ -90,8 +90,8 @@ export const podLink: FaultType<PodNetworkFault> = {
   parse(fields) {
     const sides = parseSides(fields);
     const disturbance = {
-      ...fields.readDuration('delay', { most: faultLimits.delayMsMax }),
-      ...fields.readDuration('jitter', { most: faultLimits.delayMsMax }),
+      ...fields.readDuration('delay', { max: faultLimits.delayMsMax }),
+      ...fields.readDuration('jitter', { max: faultLimits.delayMsMax }),
       ...fields.rate('lossRate'),
       ...fields.readBandwidth(),
       ...(fields.readFlag('reset') ? { reset: true } : {}),
@@ -102,7 +102,7 @@ export const podLink: FaultType<PodNetworkFault> = {
       'this fault has no effect: set delay, jitter, lossRate, bandwidth or reset',
     );
   },
-  lookups: ({ from, to }) => ({ targets: [from, to].map(targetOf), inspects: true }),
+  lookups: ({ from, to }) => ({ targets: [from, to].map(targetOf), needsNodeFacts: true }),
   effects(fault, cluster) {
     const pin = (podSet: PodSet) => {
       const pods = requireLookupResults(cluster).pods(targetOf(podSet));
@@ -131,12 +131,12 @@ export const podLink: FaultType<PodNetworkFault> = {
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
       ...podSetInputs,
-      { ...input.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (typed) => ({ lossRate: `${typed}%` }) },
-      input.number('delayMs', 'Delay', 'ms'),
-      input.number('jitterMs', 'Jitter', 'ms'),
-      input.text('bandwidth', 'Bandwidth', '64KB/s'),
-      input.flag('reset', 'Reset connections'),
-      input.flag('oneWay', 'Only packets from the first'),
+      { ...formField.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (typed) => ({ lossRate: `${typed}%` }) },
+      formField.number('delayMs', 'Delay', 'ms'),
+      formField.number('jitterMs', 'Jitter', 'ms'),
+      formField.text('bandwidth', 'Bandwidth', '64KB/s'),
+      formField.flag('reset', 'Reset connections'),
+      formField.flag('oneWay', 'Only packets from the first'),
     ],
     submitText: () => 'Degrade the link',
   },
@@ -147,7 +147,7 @@ function argumentsToFields(command: string, positionals: readonly string[], opti
   if (to === undefined || extraArguments.length > 0)
     throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);
   // The --from option belongs to the isolate fault, and must not overwrite the first set of pods.
-  const { loss, from: _isolatedFrom, ...otherOptions } = options;
+  const { loss, from: _isolateOption, ...otherOptions } = options;
   return { from, to, lossRate: loss, ...otherOptions };
 }
 

@@ -1,6 +1,6 @@
 import type { Effect } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { requireTargetOf } from '../place.js';
 import {
   allAddresses,
@@ -28,7 +28,7 @@ export const powerOff: FaultType<PowerOffFault> = {
     target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes']),
   }),
   describe: ({ target }) => `power off ${target}`,
-  lookups: ({ target }) => ({ targets: [target], inspects: true }),
+  lookups: ({ target }) => ({ targets: [target], needsNodeFacts: true }),
   effects({ target }, cluster) {
     const nodes = resolveInstances(cluster, target);
     const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
@@ -56,7 +56,7 @@ export const powerOff: FaultType<PowerOffFault> = {
     title: 'Power off',
     description:
       'The node stops responding without closing its connections, and its pods die. Healing the fault boots it again.',
-    fields: [input.text('target', 'Node', 'node-1, node-of/role=primary or zone=a', 'node-1')],
+    fields: [formField.text('target', 'Node', 'node-1, node-of/role=primary or zone=a', 'node-1')],
     submitText: ({ target }) => `Power off ${target}`,
   },
 };

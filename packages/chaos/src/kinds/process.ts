@@ -1,7 +1,7 @@
 import type { Effect, Resolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
-import { input } from '../form.js';
+import { formField } from '../form.js';
 import { parsePlacementTarget, requireTargetOf, selectsNodes, selectsPods } from '../place.js';
 import { booleanSchema } from '../schema.js';
 import {
@@ -28,28 +28,28 @@ export interface ProcessFault extends WithDuration {
   readonly wholeNode?: boolean;
 }
 
-const wholeNodeInput = input.flag('wholeNode', 'The whole node, with its pods');
+const wholeNodeInput = formField.flag('wholeNode', 'The whole node, with its pods');
 
 const formsByKind = {
   kill: {
     title: 'Kill',
     description: 'Kills the process with SIGKILL. The supervisor restarts it.',
-    fields: [input.target('leader'), wholeNodeInput],
+    fields: [formField.target('leader'), wholeNodeInput],
   },
   stop: {
     title: 'Stop',
     description: 'The component shuts down gracefully and stays down until you heal the fault.',
-    fields: [input.target('node-1'), wholeNodeInput],
+    fields: [formField.target('node-1'), wholeNodeInput],
   },
   pause: {
     title: 'Pause',
     description: 'The process is frozen and does not respond until you heal the fault.',
-    fields: [input.target('active scheduler'), wholeNodeInput],
+    fields: [formField.target('active scheduler'), wholeNodeInput],
   },
   restart: {
     title: 'Restart',
     description: 'The component shuts down gracefully and restarts.',
-    fields: [input.target('apiserver-0')],
+    fields: [formField.target('apiserver-0')],
   },
 };
 
@@ -86,9 +86,9 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
   },
   describe: ({ target, wholeNode }) => `${kind} ${target}${wholeNode === true ? ' (whole node)' : ''}`,
   lookups({ target, wholeNode }) {
-    const inspects = selectsPods(target) || (kind === 'pause' && wholeNode === true);
-    return inspects || parsePlacementTarget(target) !== undefined
-      ? { targets: [target], inspects }
+    const needsNodeFacts = selectsPods(target) || (kind === 'pause' && wholeNode === true);
+    return needsNodeFacts || parsePlacementTarget(target) !== undefined
+      ? { targets: [target], needsNodeFacts }
       : undefined;
   },
   effects(fault, cluster) {

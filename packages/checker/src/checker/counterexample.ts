@@ -6,7 +6,7 @@ import {
   searchOrder,
 } from './linearizability.js';
 import type { HistoryEntry, Model } from './model.js';
-import { omissions } from './shrink.js';
+import { shrinkCandidates } from './shrink.js';
 
 /** A non-linearizable history, shrunk to as few operations as the checker could manage. */
 export interface Counterexample<State, Operation> {
@@ -59,7 +59,7 @@ function shrink<State, Operation>(
       searchOrder(model, candidate, { configurationsMax: shrinkConfigurationsMax }).verdict === 'violation'
     );
   };
-  for (const { omitted } of omissions(() => entries)) {
+  for (const { omitted } of shrinkCandidates(() => entries)) {
     if (searches >= searchesMax) break;
     const remainingEntries = removeWithObservers(model, entries, new Set(omitted));
     if (remainingEntries.length > 0 && violates(remainingEntries)) entries = remainingEntries;
@@ -106,10 +106,10 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
     .map((entry) => {
       const { call, response } = model.describe(entry.operation);
       const position = order.placed.findIndex((placed) => placed.entry === entry);
-      const mark = entry === order.stuck ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
-      return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${response}${mark}`;
+      const annotation = entry === order.stuck ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
+      return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${response}${annotation}`;
     });
-  const state = order.placed.at(-1)?.state ?? model.initial;
+  const state = order.placed.at(-1)?.state ?? model.initialState;
   return [
     `no order explains these ${history.length} of ${counterexample.originalOperationCount} operations on ${counterexample.partition} (${model.name}):`,
     ...lines.map((line) => `  ${line}`),

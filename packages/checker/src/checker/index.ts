@@ -14,5 +14,5 @@ export {
 export { counterexampleHtml, counterexampleSvg } from './picture.js';
 export { checkReads, mergeEventHistory, type RevisionRead } from './reads.js';
 export { checkRevisions, MonotonicReads, type RevisionEntry } from './revisions.js';
-export { omissions } from './shrink.js';
+export { shrinkCandidates } from './shrink.js';
 export { type AcknowledgedWrite, checkWatches, type WatchedEvent, WatchRecord } from './watches.js';

@@ -28,7 +28,7 @@ export interface LeaseBounds {
    * How long a lease may outlive its time to live in an undisturbed store. A new leader resets the TTL of
    * every lease, so this is counted from the last renewal or the last disturbance, whichever was later.
    */
-  readonly lateMs: number;
+  readonly lateToleranceMs: number;
   /** How much too early a lease may expire, because clocks drift and the store counts in whole seconds. */
   readonly earlyToleranceMs: number;
   /** When a fault began or ended, or a new leader was elected. */
@@ -61,7 +61,7 @@ function checkEarlyExpiry(lease: LeaseRecord, { earlyToleranceMs }: LeaseBounds)
   return `was gone at ${goneAtMs.toFixed(0)} ms; its last renewal lasts until ${earliestExpiryMs.toFixed(0)} ms at least`;
 }
 
-function checkLateExpiry(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
+function checkLateExpiry(lease: LeaseRecord, { lateToleranceMs, disturbedAtMs }: LeaseBounds): string | undefined {
   for (const aliveAtMs of lease.seenAliveAtMs) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
     // A renewal that had no response at the time of the read may have taken effect at any later time.
@@ -69,7 +69,7 @@ function checkLateExpiry(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBou
     const ttlMs = Math.max(...renewals.map((renewal) => renewal.ttlMs));
     const renewedAtMs = Math.max(...renewals.map((renewal) => renewal.returnedAtMs));
     const lastDisturbedAtMs = Math.max(0, ...disturbedAtMs.filter((atMs) => atMs <= aliveAtMs));
-    const latestExpiryMs = Math.max(renewedAtMs, lastDisturbedAtMs) + ttlMs + lateMs;
+    const latestExpiryMs = Math.max(renewedAtMs, lastDisturbedAtMs) + ttlMs + lateToleranceMs;
     if (aliveAtMs > latestExpiryMs)
       return `was alive at ${aliveAtMs.toFixed(0)} ms; it was last renewed at ${renewedAtMs.toFixed(0)} ms for ${ttlMs} ms, last disturbed at ${lastDisturbedAtMs.toFixed(0)} ms`;
   }

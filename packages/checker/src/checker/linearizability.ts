@@ -135,8 +135,8 @@ class Search<State, Operation> {
   readonly #nextNode: Int32Array;
   readonly #previous: Int32Array;
   readonly #placedBits: Uint32Array;
-  /** Every completed entry below `#lowest` is placed, and no completed entry above `#highestPlaced` is. */
-  #lowest = 0;
+  /** Every completed entry below `#firstUnplaced` is placed, and no completed entry above `#highestPlaced` is. */
+  #firstUnplaced = 0;
   #highestPlaced = -1;
   #remaining: number;
   readonly #visitedConfigurations = new Set<string>();
@@ -152,7 +152,7 @@ class Search<State, Operation> {
   ) {
     this.#model = model;
     this.#configurationsMax = configurationsMax;
-    this.#state = model.initial;
+    this.#state = model.initialState;
     const entriesByCallTime = [...history].sort((a, b) => a.calledAtMs - b.calledAtMs);
     const completedEntries = entriesByCallTime.filter(hasResponse);
     const unknown = entriesByCallTime.filter(
@@ -168,10 +168,10 @@ class Search<State, Operation> {
     const entryCount = this.#entries.length;
     this.#nextNode = new Int32Array(1 + 2 * entryCount).fill(-1);
     this.#previous = new Int32Array(1 + 2 * entryCount).fill(-1);
-    this.#link();
+    this.#buildList();
   }
 
-  #link(): void {
+  #buildList(): void {
     const entryCount = this.#entries.length;
     const events: { readonly node: number; readonly atMs: number; readonly isReturn: boolean }[] = [];
     this.#entries.forEach((entry, index) => {
@@ -233,7 +233,7 @@ class Search<State, Operation> {
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
     const isForced = unchanged && !this.#model.isWrite(entry.operation);
     const frame = { entryIndex, state: this.#state, highestPlaced: this.#highestPlaced, isForced };
-    this.#lift(entryIndex);
+    this.#markPlaced(entryIndex);
     const configuration = `${this.#placedKey()}|${key}`;
     if (this.#visitedConfigurations.has(configuration)) {
       this.#unlift(frame);
@@ -266,7 +266,7 @@ class Search<State, Operation> {
     this.#longestOrder = { placed: this.#frames.map((frame) => frame.entryIndex), stuck: index };
   }
 
-  #lift(index: number): void {
+  #markPlaced(index: number): void {
     this.#unlink(1 + index);
     const wordIndex = index >>> 5;
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) | (1 << (index & 31));
@@ -274,11 +274,11 @@ class Search<State, Operation> {
     this.#unlink(1 + this.#entries.length + index);
     this.#remaining -= 1;
     this.#highestPlaced = Math.max(this.#highestPlaced, index);
-    while (this.#lowest < this.#completedCount && this.#isPlaced(this.#lowest)) this.#lowest += 1;
+    while (this.#firstUnplaced < this.#completedCount && this.#isPlaced(this.#firstUnplaced)) this.#firstUnplaced += 1;
   }
 
   /**
-   * Must be called in the reverse order of `#lift`, so that each node finds the neighbours it had when it was
+   * Must be called in the reverse order of `#markPlaced`, so that each node finds the neighbours it had when it was
    * removed.
    */
   #unlift({ entryIndex, highestPlaced }: Frame<State>): void {
@@ -288,7 +288,7 @@ class Search<State, Operation> {
       this.#relink(1 + this.#entries.length + entryIndex);
       this.#remaining += 1;
       this.#highestPlaced = highestPlaced;
-      this.#lowest = Math.min(this.#lowest, entryIndex);
+      this.#firstUnplaced = Math.min(this.#firstUnplaced, entryIndex);
     }
     this.#relink(1 + entryIndex);
   }
@@ -312,14 +312,14 @@ class Search<State, Operation> {
   }
 
   /**
-   * A short, exact key of the set of placed entries. Only the part between `#lowest` and `#highestPlaced` and the
+   * A short, exact key of the set of placed entries. Only the part between `#firstUnplaced` and `#highestPlaced` and the
    * entries of unknown outcome vary.
    */
   #placedKey(): string {
-    let key = this.#lowest.toString(36);
+    let key = this.#firstUnplaced.toString(36);
     for (
-      let wordIndex = this.#lowest >>> 5;
-      wordIndex <= this.#highestPlaced >>> 5 && this.#highestPlaced >= this.#lowest;
+      let wordIndex = this.#firstUnplaced >>> 5;
+      wordIndex <= this.#highestPlaced >>> 5 && this.#highestPlaced >= this.#firstUnplaced;
       wordIndex += 1
     )
       key += `.${(this.#placedBits[wordIndex] ?? 0).toString(36)}`;
@@ -331,7 +331,7 @@ class Search<State, Operation> {
   #result(verdict: Verdict): Order<State, Operation> {
     const order =
       verdict === 'violation' ? (this.#longestOrder?.placed ?? []) : this.#frames.map((frame) => frame.entryIndex);
-    let state = this.#model.initial;
+    let state = this.#model.initialState;
     const placed = order.flatMap((index) => {
       const entry = this.#entries[index];
       if (entry === undefined) return [];

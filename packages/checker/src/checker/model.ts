@@ -18,7 +18,7 @@ export interface HistoryEntry<Operation> {
  */
 export interface Model<State, Operation> {
   readonly name: string;
-  readonly initial: State;
+  readonly initialState: State;
   /**
    * Returns the state after the operation, or undefined when the recorded response is
    * impossible in this state. Pure.

@@ -29,7 +29,7 @@ export type RegisterOperation =
 /** The state is the value of the key, or null when the key is absent. */
 export const registerModel: Model<string | null, RegisterOperation> = {
   name: 'register',
-  initial: null,
+  initialState: null,
   step: stepRegister,
   stateKey: (state) => (state === null ? '-' : `+${state}`),
   partition: (operation) => operation.key,
@@ -108,7 +108,7 @@ export type SetOperation =
 /** The state is the sorted list of elements. */
 export const setModel: Model<readonly string[], SetOperation> = {
   name: 'set',
-  initial: [],
+  initialState: [],
   step: (state, operation) => {
     if (operation.type === 'list')
       return operation.found.length === state.length &&
@@ -162,7 +162,7 @@ export interface TxnOperation {
  */
 export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
   name: 'txn',
-  initial: new Map(),
+  initialState: new Map(),
   step: (state, operation) => {
     const matches = operation.compare.every(([key, value]) => state.get(key) === value);
     if (operation.succeeded !== undefined && operation.succeeded !== matches) return undefined;

@@ -21,7 +21,7 @@ interface Bar {
   readonly to: number;
   /** The position in the order found, from 1. It is 0 if the operation was not placed. */
   readonly orderPosition: number;
-  readonly isStuck: boolean;
+  readonly isUnplaceable: boolean;
 }
 
 /**
@@ -34,9 +34,9 @@ export function counterexampleHtml<State, Operation>(
   options: { readonly title: string; readonly notes?: readonly string[] },
 ): string {
   const { model, history, order, partition } = counterexample;
-  const bars = layOut(counterexample);
-  const stuck = bars.find((bar) => bar.isStuck);
-  const finalState = order.placed.at(-1)?.state ?? model.initial;
+  const bars = layOutBars(counterexample);
+  const stuck = bars.find((bar) => bar.isUnplaceable);
+  const finalState = order.placed.at(-1)?.state ?? model.initialState;
   const explanation =
     stuck === undefined
       ? 'No order of these operations explains all answers.'
@@ -82,7 +82,7 @@ ${(options.notes ?? []).map((note) => `<p class="note">${escapeHtml(note)}</p>`)
 
 /** The timeline alone, as an SVG with its own styles for light and dark mode. */
 export function counterexampleSvg<State, Operation>(counterexample: Counterexample<State, Operation>): string {
-  const bars = layOut(counterexample);
+  const bars = layOutBars(counterexample);
   const clients = [...new Set(bars.map((bar) => bar.entry.client))].sort();
   const leftMargin = 34 + Math.max(5, ...clients.map((client) => client.length)) * characterWidth;
   const edges = columnEdges(bars, leftMargin);
@@ -108,7 +108,7 @@ ${orderSvg(counterexample, bars, x, y)}
 </svg>`;
 }
 
-function layOut<State, Operation>(counterexample: Counterexample<State, Operation>): Bar[] {
+function layOutBars<State, Operation>(counterexample: Counterexample<State, Operation>): Bar[] {
   const { model, history, order } = counterexample;
   const times = [
     ...new Set(history.flatMap((entry) => [entry.calledAtMs, entry.returnedAtMs]).filter(Number.isFinite)),
@@ -121,7 +121,7 @@ function layOut<State, Operation>(counterexample: Counterexample<State, Operatio
     startColumn: times.indexOf(entry.calledAtMs),
     to: Number.isFinite(entry.returnedAtMs) ? times.indexOf(entry.returnedAtMs) : times.length,
     orderPosition: order.placed.findIndex((placed) => placed.entry === entry) + 1,
-    isStuck: entry === order.stuck,
+    isUnplaceable: entry === order.stuck,
   }));
 }
 
@@ -168,13 +168,13 @@ function ticks(bars: readonly Bar[], x: (column: number) => number, height: numb
 }
 
 function barSvg(bar: Bar, x: (column: number) => number, y: (row: number) => number, width: number): string {
-  const isLost = !Number.isFinite(bar.entry.returnedAtMs);
-  const kind = bar.isStuck ? 'red' : bar.orderPosition > 0 ? 'done' : 'left';
+  const isResponseLost = !Number.isFinite(bar.entry.returnedAtMs);
+  const cssClass = bar.isUnplaceable ? 'red' : bar.orderPosition > 0 ? 'done' : 'left';
   const x1 = x(bar.startColumn);
-  const x2 = isLost ? width - 14 : Math.max(x(bar.to), x1 + 8);
+  const x2 = isResponseLost ? width - 14 : Math.max(x(bar.to), x1 + 8);
   const row = y(bar.row);
   return (
-    `<g class="${kind}${isLost ? ' lost' : ''}"><title>${escapeHtml(`${bar.entry.client}: ${bar.call} -> ${bar.answer}`)}</title>` +
+    `<g class="${cssClass}${isResponseLost ? ' lost' : ''}"><title>${escapeHtml(`${bar.entry.client}: ${bar.call} -> ${bar.answer}`)}</title>` +
     `<rect x="${x1}" y="${row}" width="${x2 - x1}" height="${barHeight}" rx="5"/>` +
     `<text class="call" x="${x1 + 2}" y="${row - 6}">${escapeHtml(bar.call)}</text>` +
     `<text class="answer" x="${x1 + (bar.orderPosition > 0 ? 26 : 9)}" y="${row + 15.5}">${escapeHtml(bar.answer)}</text></g>`
@@ -214,7 +214,7 @@ function stateChangesSvg<State, Operation>(
   y: (row: number) => number,
 ): string {
   let nextFreeX = 0;
-  let previousState = counterexample.model.describeState(counterexample.model.initial);
+  let previousState = counterexample.model.describeState(counterexample.model.initialState);
   return linearizationPoints(counterexample, bars, x, y)
     .filter((step) => {
       const changed = step.state !== previousState;
@@ -251,9 +251,9 @@ function orderSvg<State, Operation>(
 
 function tableRow(bar: Bar, startMs: number): string {
   const formatTime = (ms: number) => (Number.isFinite(ms) ? (ms - startMs).toFixed(1) : 'never');
-  const positionText = bar.isStuck ? 'no place' : bar.orderPosition > 0 ? String(bar.orderPosition) : '-';
+  const positionText = bar.isUnplaceable ? 'no place' : bar.orderPosition > 0 ? String(bar.orderPosition) : '-';
   return (
-    `<tr${bar.isStuck ? ' class="stuck"' : ''}><td>${positionText}</td><td>${escapeHtml(bar.entry.client)}</td><td>${escapeHtml(bar.call)}</td>` +
+    `<tr${bar.isUnplaceable ? ' class="stuck"' : ''}><td>${positionText}</td><td>${escapeHtml(bar.entry.client)}</td><td>${escapeHtml(bar.call)}</td>` +
     `<td>${escapeHtml(bar.answer)}</td><td class="number">${formatTime(bar.entry.calledAtMs)}</td><td class="number">${formatTime(bar.entry.returnedAtMs)}</td></tr>`
   );
 }

@@ -6,7 +6,7 @@ import type { AcknowledgedWrite, WatchedEvent, WatchRecord } from './watches.js'
  */
 export interface RevisionRead {
   readonly client: string;
-  readonly matches: (key: string) => boolean;
+  readonly matchesKey: (key: string) => boolean;
   readonly revision: number;
   readonly found: readonly { readonly key: string; readonly value: string; readonly modRevision: number }[];
 }
@@ -45,7 +45,7 @@ function findMismatch(read: RevisionRead, state: ReadonlyMap<string, WatchedEven
       return `${key} = ${value} of revision ${modRevision}; it was ${event.value} of revision ${event.revision}`;
   }
   for (const [key, event] of state)
-    if (read.matches(key) && !resultsByKey.has(key))
+    if (read.matchesKey(key) && !resultsByKey.has(key))
       return `no ${key}; it was ${event.value} of revision ${event.revision}`;
   return undefined;
 }
@@ -68,7 +68,7 @@ export function mergeEventHistory(
       value: value ?? '',
       revision,
     });
-  const fullWatches = watches.filter((watch) => watch.options.ofEverything);
+  const fullWatches = watches.filter((watch) => watch.options.coversAllKeys);
   return {
     events: [...events.values()].sort((a, b) => a.revision - b.revision),
     completeTo: Math.max(0, ...fullWatches.map((watch) => watch.completeRevision)),

@@ -3,7 +3,7 @@
  * list, then quarters, down to single items, until no item can be omitted. The caller tries each proposal. If
  * the failure remains, the caller removes at least the omitted items from the list that `getItems` returns.
  */
-export function* omissions<T>(getItems: () => readonly T[]): Generator<{ omitted: T[]; rest: T[] }> {
+export function* shrinkCandidates<T>(getItems: () => readonly T[]): Generator<{ omitted: T[]; rest: T[] }> {
   for (let size = Math.ceil(getItems().length / 2); size >= 1; size = Math.ceil(size / 2)) {
     const { length } = getItems();
     for (let chunkStart = 0; chunkStart < getItems().length; ) {

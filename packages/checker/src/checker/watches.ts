@@ -8,9 +8,9 @@ export interface WatchedEvent {
 
 export interface WatchOptions {
   readonly name: string;
-  readonly matches: (key: string) => boolean;
+  readonly matchesKey: (key: string) => boolean;
   /** The watch covers every key of the workload, and none was written before the watch began. */
-  readonly ofEverything: boolean;
+  readonly coversAllKeys: boolean;
   /** The first revision that the client asked for. */
   readonly startRevision: number;
 }
@@ -42,13 +42,13 @@ export class WatchRecord {
   }
 
   #recordEvent(event: WatchedEvent, headerRevision: number): void {
-    const { name, startRevision, matches } = this.options;
+    const { name, startRevision, matchesKey } = this.options;
     const { revision, key } = event;
     const reportViolation = (problem: string) => {
       this.violation ??= `${name}: ${event.type} ${key} of revision ${revision} ${problem}`;
     };
     if (revision < startRevision) reportViolation(`came though the watch began at ${startRevision}`);
-    if (!matches(key)) reportViolation('is not of its range');
+    if (!matchesKey(key)) reportViolation('is not of its range');
     if (revision < this.#lastRevision) reportViolation(`came after revision ${this.#lastRevision}`);
     else if (revision === this.#lastRevision && this.#lastRevisionKeys.has(key))
       reportViolation('came twice');
@@ -102,9 +102,9 @@ export function checkWatches(
         return `${watch.options.name} saw ${describeEvent(event)}, ${knownEntry.source} ${describeEvent(knownEntry.event)}`;
     }
   }
-  const inOrder = [...history.values()].sort((a, b) => a.event.revision - b.event.revision);
+  const sortedHistory = [...history.values()].sort((a, b) => a.event.revision - b.event.revision);
   for (const watch of watches) {
-    const violation = findMissingEvent(watch, inOrder);
+    const violation = findMissingEvent(watch, sortedHistory);
     if (violation !== undefined) return violation;
   }
   return undefined;
@@ -116,7 +116,7 @@ function findMissingEvent(
 ): string | undefined {
   const deliveredIds = new Set(events.map((event) => `${event.revision} ${event.key}`));
   for (const { event, source } of history) {
-    if (event.revision < options.startRevision || event.revision > completeRevision || !options.matches(event.key))
+    if (event.revision < options.startRevision || event.revision > completeRevision || !options.matchesKey(event.key))
       continue;
     if (!deliveredIds.has(`${event.revision} ${event.key}`))
       return `${options.name} says it is complete up to ${completeRevision} and has not seen ${describeEvent(event)}, which ${source} knows`;

@@ -66,7 +66,7 @@ export async function runClient(dependencies: ClientDependencies): Promise<void>
   const { world, workload, stop } = dependencies;
   const client = new WorkloadClient(dependencies);
   while (!stop()) {
-    await client.operate();
+    await client.runRandomOperation();
     await world.timers.sleep(world.random.next() * workload.thinkMsMax);
   }
 }
@@ -81,7 +81,7 @@ class WorkloadClient {
     this.#dependencies = dependencies;
   }
 
-  async operate(): Promise<void> {
+  async runRandomOperation(): Promise<void> {
     const { world, workload } = this.#dependencies;
     this.#operationCount += 1;
     const { register, read, set, txn, serializable } = workload.mix;
@@ -265,9 +265,9 @@ class WorkloadClient {
     );
     if (typeof outcome === 'string') return undefined;
     const { response } = outcome;
-    const matches = (otherKey: string) => (isPrefix ? otherKey.startsWith(key) : otherKey === key);
-    const isOneSession = sessionBefore !== undefined && session?.() === sessionBefore;
-    recorder.recordRead(name, matches, response, isOneSession ? sessionBefore : undefined);
+    const matchesKey = (otherKey: string) => (isPrefix ? otherKey.startsWith(key) : otherKey === key);
+    const isSameSession = sessionBefore !== undefined && session?.() === sessionBefore;
+    recorder.recordRead(name, matchesKey, response, isSameSession ? sessionBefore : undefined);
     const times = { calledAtMs, returnedAtMs: world.clock.monotonicMs() };
     if (!serializable) recorder.recordRevision(name, `read ${key}`, times, response.header, false);
     return new Map(response.kvs.map((kv) => [decoder.decode(kv.key), decoder.decode(kv.value)]));

@@ -29,7 +29,7 @@ export interface Finding {
   readonly page?: (notes: readonly string[]) => string;
 }
 
-export interface Judgement {
+export interface HistoryCheckResult {
   readonly finding: Finding | undefined;
   /** Partitions whose search reached the limit of configurations. */
   readonly undecided: readonly string[];
@@ -40,7 +40,7 @@ export interface Judgement {
  * Checks the recorded history against all of the store's guarantees, and returns the most informative
  * violation.
  */
-export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOptions = {}): Judgement {
+export function checkHistory(recorder: Recorder, bounds: LeaseBounds, options: CheckOptions = {}): HistoryCheckResult {
   const toFinding = (property: string, message: string | undefined): Finding | undefined =>
     message === undefined ? undefined : { property, message, story: [] };
   const otherFinding =

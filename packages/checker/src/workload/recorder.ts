@@ -38,7 +38,7 @@ export class Recorder {
   completedCount = 0;
   unknown = 0;
   refusedCount = 0;
-  readonly #monotonic = new MonotonicReads();
+  readonly #monotonicReads = new MonotonicReads();
 
   recordViolation(property: string, message: string): void {
     this.violation ??= { property, message };
@@ -50,7 +50,7 @@ export class Recorder {
    */
   recordRead(
     client: string,
-    matches: (key: string) => boolean,
+    matchesKey: (key: string) => boolean,
     response: RangeResponse,
     session: string | undefined,
   ): void {
@@ -60,9 +60,9 @@ export class Recorder {
       modRevision: kv.modRevision,
     }));
     const { revision } = response.header;
-    this.reads.push({ client, matches, revision, found });
+    this.reads.push({ client, matchesKey, revision, found });
     if (session === undefined) return;
-    const violation = this.#monotonic.check(`${client} at ${session}`, revision);
+    const violation = this.#monotonicReads.check(`${client} at ${session}`, revision);
     if (violation !== undefined) this.recordViolation('monotonic reads', violation);
   }
 

@@ -21,7 +21,7 @@ export interface WatcherDependencies {
   /**
    * If set, the watcher disconnects after a random time up to this limit, and later resumes where it stopped.
    */
-  readonly leaveAfterMsMax?: number;
+  readonly disconnectAfterMsMax?: number;
   readonly stop: AbortSignal;
 }
 
@@ -60,10 +60,10 @@ function startRecord(
   { recorder, watched }: WatcherDependencies,
   name: string,
   startRevision: number,
-  ofEverything: boolean,
+  coversAllKeys: boolean,
 ): WatchRecord {
-  const matches = (key: string) => key.startsWith(watched);
-  const record = new WatchRecord({ name, startRevision, ofEverything, matches });
+  const matchesKey = (key: string) => key.startsWith(watched);
+  const record = new WatchRecord({ name, startRevision, coversAllKeys, matchesKey });
   recorder.watches.push(record);
   return record;
 }
@@ -72,18 +72,18 @@ function startRecord(
  * Why a watch ended: the watcher disconnected and will resume (`left`), it was stopped, or its revision was
  * compacted.
  */
-type Outcome = 'left' | 'stopped' | { readonly compactRevision: number };
+type WatchOutcome = 'left' | 'stopped' | { readonly compactRevision: number };
 
-async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord): Promise<Outcome> {
-  const { world, store, watched, leaveAfterMsMax, stop, recorder, name } = dependencies;
+async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord): Promise<WatchOutcome> {
+  const { world, store, watched, disconnectAfterMsMax, stop, recorder, name } = dependencies;
   const key = encoder.encode(watched);
   const abortController = new AbortController();
   const onStop = () => abortController.abort();
   stop.addEventListener('abort', onStop, { once: true });
   const timer =
-    leaveAfterMsMax === undefined
+    disconnectAfterMsMax === undefined
       ? undefined
-      : world.timers.setTimeout(() => abortController.abort(), world.random.next() * leaveAfterMsMax);
+      : world.timers.setTimeout(() => abortController.abort(), world.random.next() * disconnectAfterMsMax);
   try {
     const watch = store.watch(
       { key, rangeEnd: prefixEnd(key), startRevision: record.completeRevision + 1 },
@@ -119,13 +119,13 @@ export interface CompactorDependencies {
   readonly prefix: string;
   readonly everyMs: number;
   /** Number of revisions that a compaction keeps. */
-  readonly keep: number;
+  readonly retainedRevisions: number;
   readonly stop: () => boolean;
 }
 
 /** Compacts the store at intervals, then reads at the oldest revision that must still exist. */
 export async function runCompactor(dependencies: CompactorDependencies): Promise<void> {
-  const { name, world, store, recorder, prefix, everyMs, keep, stop } = dependencies;
+  const { name, world, store, recorder, prefix, everyMs, retainedRevisions, stop } = dependencies;
   const key = encoder.encode(prefix);
   const range = { key, rangeEnd: prefixEnd(key) };
   while (!stop()) {
@@ -133,7 +133,7 @@ export async function runCompactor(dependencies: CompactorDependencies): Promise
     if (stop()) return;
     try {
       const { header } = await store.range({ key, countOnly: true }, { deadlineMs: 3_000 });
-      const revision = header.revision - keep;
+      const revision = header.revision - retainedRevisions;
       if (revision <= recorder.compactedTo) continue;
       recorder.compactedTo = revision;
       await store.compact(revision, { deadlineMs: 3_000 });

@@ -80,12 +80,12 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
   };
   return new Promise<IncomingMessage>((resolve, reject) => {
     let wasSent = false;
-    const outgoing = request(url, { ...server.tls, method, headers, signal }, resolve);
-    outgoing.on('socket', (socket) => {
+    const httpRequest = request(url, { ...server.tls, method, headers, signal }, resolve);
+    httpRequest.on('socket', (socket) => {
       wasSent = !socket.connecting;
       if (wasSent) return;
       const timer = setTimeout(
-        () => outgoing.destroy(new Error('TLS handshake timeout')),
+        () => httpRequest.destroy(new Error('TLS handshake timeout')),
         handshakeTimeoutMs,
       );
       socket.once('close', () => clearTimeout(timer));
@@ -94,7 +94,7 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
         wasSent = true;
       });
     });
-    outgoing.on('error', (error) => reject(server.toConnectionError(error, wasSent))).end(body);
+    httpRequest.on('error', (error) => reject(server.toConnectionError(error, wasSent))).end(body);
   });
 }
 

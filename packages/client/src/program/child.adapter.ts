@@ -43,7 +43,7 @@ export interface ChildOptions {
   /** Environment variables to add to those of this process. */
   readonly env: Readonly<Record<string, string>>;
   /** Called for each line of stdout and stderr. */
-  readonly output: (line: string) => void;
+  readonly onOutput: (line: string) => void;
 }
 
 /**
@@ -53,7 +53,7 @@ export interface ChildOptions {
 export const isNodeScript = (path: string): boolean => /\.[cm]?js$/.test(path);
 
 /** Starts a program in this process group, so that the signals for a component also reach the program. */
-export async function startChild({ path, args, directory, env, output }: ChildOptions): Promise<Child> {
+export async function startChild({ path, args, directory, env, onOutput }: ChildOptions): Promise<Child> {
   const [command, scriptArgs] = isNodeScript(path) ? [process.execPath, [path]] : [path, []];
   const child = spawn(command, [...scriptArgs, ...args], {
     cwd: directory,
@@ -61,7 +61,7 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const { pid } = child;
-  if (pid === undefined) return notStarted((await once(child, 'error'))[0]);
+  if (pid === undefined) return failedChild((await once(child, 'error'))[0]);
   // The watchdog has its own session, so it keeps running while the component is paused.
   const watchdogProcess = spawn(
     '/bin/sh',
@@ -74,7 +74,7 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
   watchdogProcess.unref();
   if (watchdogProcess.stdin instanceof Socket) watchdogProcess.stdin.unref();
   watchdogProcess.stdin.on('error', () => undefined); // EPIPE: the watchdog was killed.
-  for (const stream of [child.stdout, child.stderr]) readLines(stream, output);
+  for (const stream of [child.stdout, child.stderr]) readLines(stream, onOutput);
   const pipesClosed = once(child, 'close');
   const exited = once(child, 'exit').then(async ([code, signal]) => {
     watchdogProcess.stdin.write('\n');
@@ -92,7 +92,7 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
   return { pid, exited, stop, memoryBytes: () => residentBytes(pid) };
 }
 
-function notStarted(error: NodeJS.ErrnoException): Child {
+function failedChild(error: NodeJS.ErrnoException): Child {
   const reasons: Readonly<Record<string, string>> = {
     ENOENT: 'it is missing, or so is the interpreter or the C library that it needs',
     EACCES: 'it is not executable for this user',

@@ -14,10 +14,10 @@ import type { ApiRequest, ApiTransport } from '../transport.js';
 const bodyBytesMax = 4 * 2 ** 20;
 const connectionsMax = 2_000;
 /** Longer than Go keeps an idle connection (90 s), so that no request races with the server closing it. */
-const idleMs = 120_000;
+const idleTimeoutMs = 120_000;
 /** The same as the apiserver's request timeout. */
 const deadlineMs = 60_000;
-const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
+const forwardedMethods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 const forwardedHeaderPattern = /^(accept|content-type|user-agent|if-none-match|impersonate-.+)$/;
 
 export interface GatewayOptions {
@@ -36,7 +36,7 @@ export interface GatewayOptions {
 export async function serveGateway(options: GatewayOptions): Promise<{ url: string; close(): void }> {
   const server = createServer({ cert: options.tls.certPem, key: options.tls.keyPem });
   server.maxConnections = connectionsMax;
-  server.keepAliveTimeout = idleMs;
+  server.keepAliveTimeout = idleTimeoutMs;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   serveHttpSafely(server, {
     request: (request, response) => serve(options, request, response),
@@ -53,13 +53,13 @@ export async function serveGateway(options: GatewayOptions): Promise<{ url: stri
 
 async function serve(
   { transport, token }: GatewayOptions,
-  incoming: IncomingMessage,
+  httpRequest: IncomingMessage,
   response: ServerResponse,
 ) {
   const clientDisconnect = new AbortController();
   response.on('close', () => clientDisconnect.abort());
   try {
-    const request = { signal: clientDisconnect.signal, ...(await readApiRequest(incoming, token)) };
+    const request = { signal: clientDisconnect.signal, ...(await readApiRequest(httpRequest, token)) };
     if (!isStream(request)) {
       const { code, headers, body } = await transport.request(request);
       response.writeHead(code, { ...headers, 'content-length': body.byteLength }).end(body);
@@ -83,23 +83,23 @@ async function serve(
   }
 }
 
-async function readApiRequest(incoming: IncomingMessage, token: string): Promise<ApiRequest> {
-  const { authorization = '', traceparent } = incoming.headers;
+async function readApiRequest(httpRequest: IncomingMessage, token: string): Promise<ApiRequest> {
+  const { authorization = '', traceparent } = httpRequest.headers;
   if (!/^Bearer \S+$/i.test(authorization)) throw statusErrors.unauthorized();
-  const method = methods.find((candidate) => candidate === incoming.method);
-  if (method === undefined) throw statusErrors.badRequest(`the method ${incoming.method} is not passed on`);
+  const method = forwardedMethods.find((candidate) => candidate === httpRequest.method);
+  if (method === undefined) throw statusErrors.badRequest(`the method ${httpRequest.method} is not passed on`);
   const headers: Record<string, string | string[]> = {};
-  for (const [name, values = []] of Object.entries(incoming.headersDistinct))
+  for (const [name, values = []] of Object.entries(httpRequest.headersDistinct))
     if (forwardedHeaderPattern.test(name))
       headers[name] = name.startsWith('impersonate-') ? values : values.join(',');
   if (!tokensEqual(authorization.slice('Bearer '.length), token)) headers.authorization = authorization;
-  const url = requestUrl(incoming);
+  const url = requestUrl(httpRequest);
   return {
     method,
     path: url.pathname,
     query: Object.fromEntries(url.searchParams),
     headers,
-    body: await readBody(incoming),
+    body: await readBody(httpRequest),
     trace: typeof traceparent === 'string' ? traceparent : undefined,
     deadlineMs,
   };
@@ -110,10 +110,10 @@ function tokensEqual(presentedToken: string, token: string): boolean {
   return presentedBytes.length === right.length && timingSafeEqual(presentedBytes, right);
 }
 
-async function readBody(incoming: IncomingMessage): Promise<Uint8Array> {
+async function readBody(httpRequest: IncomingMessage): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of incoming) {
+  for await (const chunk of httpRequest) {
     size += chunk.length;
     if (size <= bodyBytesMax) chunks.push(chunk);
   }

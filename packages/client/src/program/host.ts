@@ -101,18 +101,18 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
   const kubeconfig = kubeconfigText({ server: gateway.url, caPem: tls.caPem, token });
   await world.disk.writeFileAtomic(programKubeconfigPath(program), kubeconfig, { mode: 0o600 });
   const lastLines: string[] = [];
-  const output = (line: string) => {
+  const onOutput = (line: string) => {
     // Skips stack frames, which would push the error message out of the buffer.
     if (!/^\s+at /.test(line)) lastLines.push(printable(line.slice(0, lastLineLengthMax)));
     if (lastLines.length > lastLinesMax) lastLines.shift();
-    log[levelOf(line)]({ program: name }, line);
+    log[logLevelOf(line)]({ program: name }, line);
   };
   const args = buildProgramArgs(options);
   const child = await startChild({
     ...program,
     args,
     env: { KUBECONFIG: programKubeconfigPath(program) },
-    output,
+    onOutput,
   });
   if (child.pid > 0) log.info({ program: name, pid: child.pid }, 'the program has started');
   const startedMs = world.clock.monotonicMs();
@@ -129,7 +129,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
       resolve(Object.assign(new Error(message), { stack: message }));
     });
   });
-  const mayBeQuiet = !isKubernetesProgram(program, options.lease);
+  const mayMakeNoRequests = !isKubernetesProgram(program, options.lease);
   return {
     program: { name, pid: child.pid, memoryBytes: child.memoryBytes, failure: () => failure },
     failed,
@@ -137,7 +137,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     ready: () => {
       const ageMs = world.clock.monotonicMs() - startedMs;
       if (isStopping || failure !== undefined || ageMs < settleMs) return false;
-      wasReady = calls.anySucceeded || (mayBeQuiet && !calls.made && ageMs >= quietMs) || wasReady;
+      wasReady = calls.anySucceeded || (mayMakeNoRequests && !calls.anySent && ageMs >= quietMs) || wasReady;
       return wasReady;
     },
     stop: async () => {
@@ -150,9 +150,9 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
 
 /** Returns a transport that shows all traffic to `lease` and `traces`. */
 function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
-  const calls = { made: false, anySucceeded: false };
+  const calls = { anySent: false, anySucceeded: false };
   const prepare = (request: ApiRequest): ApiRequest => {
-    calls.made = true;
+    calls.anySent = true;
     return { ...request, headers: preferJson(request), trace: request.trace ?? traces.traceFor(request) };
   };
   const transport: ApiTransport = {
@@ -192,7 +192,7 @@ function preferJson({ path, headers = {} }: ApiRequest): NonNullable<ApiRequest[
 }
 
 /** The klog lines of Kubernetes binaries begin with their level and the date: `E0102 15:04:05`. */
-function levelOf(line: string): 'info' | 'warn' | 'error' {
+function logLevelOf(line: string): 'info' | 'warn' | 'error' {
   const level = /^([WEF])\d{4} /.exec(line)?.[1];
   if (level === undefined) return 'info';
   return level === 'W' ? 'warn' : 'error';

@@ -73,14 +73,14 @@ export class InferredTraces {
     const [, namespace, resource, name] = apiPathPattern.exec(path) ?? [];
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
     const sinceMs = this.#clock.monotonicMs() - reactionMs;
-    const [latest] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]
+    const [latestChange] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]
       .flatMap((reference) => this.#changes.get(reference) ?? [])
       .filter(({ atMs }) => atMs >= sinceMs)
       .sort((a, b) => b.atMs - a.atMs);
     const change = this.#changes.get(key);
     if (change !== undefined && path.endsWith('/status')) change.awaitsEcho = true;
-    latest?.span.end();
-    return latest?.span.traceparent;
+    latestChange?.span.end();
+    return latestChange?.span.traceparent;
   }
 
   #remember(key: string, change: Change): void {

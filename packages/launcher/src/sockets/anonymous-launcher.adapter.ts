@@ -27,15 +27,15 @@ export function withAnonymousLauncher<T>(
     throw new Error('this needs Linux on x86-64 or ARM64');
   const descriptors: number[] = [];
   try {
-    descriptors.push(openAnonymous(launcherExecutable(architecture)));
-    descriptors.push(openAnonymous(planFor(architecture)));
+    descriptors.push(openUnlinkedFile(launcherExecutable(architecture)));
+    descriptors.push(openUnlinkedFile(planFor(architecture)));
     return start({ command: '/proc/self/fd/3', args: ['/proc/self/fd/4'], descriptors });
   } finally {
     for (const descriptor of descriptors) closeSync(descriptor);
   }
 }
 
-function openAnonymous(content: Uint8Array): number {
+function openUnlinkedFile(content: Uint8Array): number {
   const parents = [tmpdir(), '/var/tmp', '/dev/shm'];
   let cause: unknown;
   for (const parent of parents) {

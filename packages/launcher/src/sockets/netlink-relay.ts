@@ -47,9 +47,9 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const socket = plan.variable();
   plan.tryCall('prctl', PR.SET_NAME, relayName);
   const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
-  const output = plan.call('create a buffer', 'memfd_create', relayName, 0);
+  const outputBuffer = plan.call('create a buffer', 'memfd_create', relayName, 0);
   const send = (address: number, bytes: Value) =>
-    exitOnShortTransfer(plan, plan.tryCall('write', output, address, bytes), bytes);
+    exitOnShortTransfer(plan, plan.tryCall('write', outputBuffer, address, bytes), bytes);
   plan.loop(() => {
     receiveOrExit(plan, header, headerBytes);
     receiveOrExit(plan, buffer, requestBytes);
@@ -58,8 +58,8 @@ export function relayPlan(architecture: Architecture): Uint8Array {
     plan.when(socket, 'succeeded', () => {
       plan.set(status, plan.tryCall('write', socket, buffer, requestBytes));
       // The kernel produces its responses during these calls, so an empty queue means that all are read.
-      plan.loop((leave) => {
-        plan.when(status, 'failed', leave);
+      plan.loop((breakLoop) => {
+        plan.when(status, 'failed', breakLoop);
         plan.set(status, plan.tryCall('recvfrom', socket, buffer, bufferBytes, MSG.DONTWAIT));
         plan.when(status, 'positive', () => send(buffer, status));
       });
@@ -70,7 +70,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
     // Buffer the output until no request is pending, because waking Node.js costs more than producing a
     // response.
     const nextRequest = plan.tryCall('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);
-    plan.when(nextRequest, 'failed', () => flush(plan, output));
+    plan.when(nextRequest, 'failed', () => flush(plan, outputBuffer));
   });
   return plan.encode();
 }
@@ -103,8 +103,8 @@ function receiveOrExit(plan: Plan, address: number, bytes: number | Variable): v
 function flush(plan: Plan, file: Variable): void {
   const rewind = () => plan.call('rewind the buffer', 'lseek', file, 0, 0);
   rewind();
-  plan.loop((leave) =>
-    plan.when(plan.call('send responses', 'sendfile', 1, file, 0, 2 ** 20), 'zero', leave),
+  plan.loop((breakLoop) =>
+    plan.when(plan.call('send responses', 'sendfile', 1, file, 0, 2 ** 20), 'zero', breakLoop),
   );
   plan.call('clear the buffer', 'ftruncate', file, 0);
   rewind();

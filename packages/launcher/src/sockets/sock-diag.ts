@@ -63,7 +63,7 @@ const stateNames: Readonly<Record<number, KernelSocket['state']>> = {
   [TCP.LISTEN]: 'listening',
 };
 const diagMessageBytes = 72;
-const noInfo = Buffer.alloc(136);
+const emptyTcpInfo = Buffer.alloc(136);
 
 const maskOf = (bits: readonly number[]) => bits.reduce((mask, bit) => mask | (1 << bit), 0);
 
@@ -103,7 +103,7 @@ export function tcpLookupRequest({ local, remote }: SocketPair): Buffer {
 /** Decodes an `inet_diag_msg` with its attributes. */
 export function decodeSocket(body: Buffer): KernelSocket {
   const addressAt = body[0] === AF.INET ? ipv4At : ipv6At;
-  const info = tcpInfoOf(body);
+  const tcpInfo = tcpInfoOf(body);
   const finBytes = body[1] === TCP.CLOSE_WAIT ? 1 : 0;
   return {
     local: { address: addressAt(body, 8), port: body.readUInt16BE(4) },
@@ -111,22 +111,22 @@ export function decodeSocket(body: Buffer): KernelSocket {
     state: stateNames[body.readUInt8(1)] ?? 'connected',
     cookie: body.readUIntLE(44, 6),
     inode: body.readUInt32LE(68),
-    retries: Math.max(info.readUInt8(2), info.readUInt8(3)),
-    sinceDataMs: info.readUInt32LE(52),
-    sinceAckMs: info.readUInt32LE(56),
-    retransmits: info.readUInt32LE(100),
-    ackedBytes: info.readUIntLE(120, 6),
-    receivedBytes: info.readUIntLE(128, 6) - finBytes,
+    retries: Math.max(tcpInfo.readUInt8(2), tcpInfo.readUInt8(3)),
+    sinceDataMs: tcpInfo.readUInt32LE(52),
+    sinceAckMs: tcpInfo.readUInt32LE(56),
+    retransmits: tcpInfo.readUInt32LE(100),
+    ackedBytes: tcpInfo.readUIntLE(120, 6),
+    receivedBytes: tcpInfo.readUIntLE(128, 6) - finBytes,
     ...(finBytes > 0 && { hasPeerClosed: true }),
   };
 }
 
 function tcpInfoOf(body: Buffer): Buffer {
-  for (let offset = diagMessageBytes; offset + 4 + noInfo.length <= body.length; ) {
+  for (let offset = diagMessageBytes; offset + 4 + emptyTcpInfo.length <= body.length; ) {
     if (body.readUInt16LE(offset + 2) === INET_DIAG_INFO) return body.subarray(offset + 4);
     offset += Math.max(4, (body.readUInt16LE(offset) + 3) & ~3);
   }
-  return noInfo;
+  return emptyTcpInfo;
 }
 
 function netlinkMessage(type: number, flags: number, body: Buffer): Buffer {

@@ -71,8 +71,8 @@ const keepAliveTimeMs = 10_000;
 const keepAliveTimeoutMs = 5_000;
 
 /** The header that etcd's own client sends for requireLeader. */
-const leaderRequired = new Metadata();
-leaderRequired.set('hasleader', 'true');
+const requireLeaderMetadata = new Metadata();
+requireLeaderMetadata.set('hasleader', 'true');
 
 export function openChannel(
   world: Pick<World, 'clock'>,
@@ -106,12 +106,12 @@ export function openChannel(
           (value: typeof request) => method.request.encode(value),
           (bytes: Buffer) => method.response.decode(bytes),
           request,
-          options.requireLeader ? leaderRequired.clone() : new Metadata(),
+          options.requireLeader ? requireLeaderMetadata.clone() : new Metadata(),
           { deadline: deadlineAtMs },
           (error, response) => {
             options.signal?.removeEventListener('abort', cancel);
             if (error !== null) reject(new GrpcError(error));
-            else if (response === undefined) reject(noResponse());
+            else if (response === undefined) reject(noResponseError());
             else resolve(response);
           },
         );
@@ -127,7 +127,7 @@ export function openChannel(
           method.path,
           (value) => method.request.encode(value),
           (bytes: Buffer) => method.response.decode(bytes),
-          leaderRequired.clone(),
+          requireLeaderMetadata.clone(),
         ),
       );
     },
@@ -149,7 +149,7 @@ async function waitForConnection(client: Client, clock: World['clock'], timeoutM
     await new Promise<void>((resolve, reject) => {
       channel.watchConnectivityState(state, deadlineAtMs, (error) => {
         if (error === undefined) resolve();
-        else reject(notConnected(timeoutMs));
+        else reject(notConnectedError(timeoutMs));
       });
     });
   }
@@ -159,14 +159,14 @@ function channelClosedError(): GrpcError {
   return new GrpcError({ code: grpcCodes.unavailable, details: 'The channel has been closed' });
 }
 
-function notConnected(timeoutMs: number): GrpcError {
+function notConnectedError(timeoutMs: number): GrpcError {
   return new GrpcError({
     code: grpcCodes.unavailable,
     details: `No connection established within ${timeoutMs} ms`,
   });
 }
 
-function noResponse(): GrpcError {
+function noResponseError(): GrpcError {
   return new GrpcError({ code: grpcCodes.internal, details: 'the call succeeded without a response' });
 }
 

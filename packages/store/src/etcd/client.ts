@@ -82,7 +82,7 @@ class EtcdStore implements Store {
       // Reconnects the watches of an unresponsive member to another member immediately. Keep-alives would
       // detect the hang only later.
       onHung: (endpoint) => {
-        for (const [watch, watchEndpoint] of [...this.#watches]) if (watchEndpoint === endpoint) watch.leave();
+        for (const [watch, watchEndpoint] of [...this.#watches]) if (watchEndpoint === endpoint) watch.reconnect();
       },
     });
   }
@@ -118,8 +118,8 @@ class EtcdStore implements Store {
         const progress = new ProgressCheck({ version, range: (rangeRequest) => this.range(rangeRequest) }, request);
         return { stream: await endpoint.channel.stream(watchMethod), progress };
       },
-      onFailure: () => this.#endpoints.leave(this.#watches.get(watch)),
-      over: () => this.#watches.delete(watch),
+      onFailure: () => this.#endpoints.failOverFrom(this.#watches.get(watch)),
+      onClose: () => this.#watches.delete(watch),
       signal: options?.signal,
     });
     if (this.#closed) watch.close();
@@ -222,7 +222,7 @@ class EtcdStore implements Store {
         endRequest(isHung || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
         if (signal?.aborted === true || this.#closed || !mayRetry(failure, false)) throw failure;
         if (isHung && deadlineMs >= firstAttemptTimeoutMs) this.#endpoints.reportHung(endpoint);
-        else if (!isHung) this.#endpoints.leave(endpoint);
+        else if (!isHung) this.#endpoints.failOverFrom(endpoint);
         if (!mayRetry(failure, write)) throw failure;
         // If the deadline cut the last attempt short, the previous error is the more useful one.
         const reason =

@@ -52,7 +52,7 @@ export class Endpoints {
 
   /** Moves calls and watches away from a member that accepts requests but does not respond. */
   reportHung(endpoint: Endpoint): void {
-    this.leave(endpoint);
+    this.failOverFrom(endpoint);
     this.#onHung(endpoint);
   }
 
@@ -60,7 +60,7 @@ export class Endpoints {
    * Switches to the next member if `endpoint` is still the current member. When many calls report the same
    * failure, the client therefore switches only once.
    */
-  leave(endpoint: Endpoint | undefined): void {
+  failOverFrom(endpoint: Endpoint | undefined): void {
     if (this.#selectedEndpoint() === endpoint) this.#currentIndex += 1;
   }
 

@@ -9,7 +9,7 @@ import { headerOf } from './translate.js';
 type TimerWorld = Pick<World, 'timers'>;
 
 /** The leader ID that etcd reports when there is no leader. */
-const noMember = '0'.repeat(16);
+const noLeaderId = '0'.repeat(16);
 /** The smallest possible key. */
 const smallestKey = new Uint8Array(1);
 
@@ -31,7 +31,7 @@ export async function fetchMemberStatus(
     header,
     name: memberList.members.find((member) => member.id === header.memberId)?.name ?? '',
     role: response.leader === header.memberId ? 'leader' : response.isLearner ? 'learner' : 'follower',
-    leader: response.leader === noMember ? '' : response.leader,
+    leader: response.leader === noLeaderId ? '' : response.leader,
     dbBytes,
     dbBytesInUse,
     compactRevision,

@@ -9,10 +9,10 @@ import {
   type Message,
   type MessageInput,
   type MessageType,
-  many,
-  manyBytes,
-  manyChoices,
-  manyTexts,
+  messageList,
+  bytesList,
+  enumList,
+  textList,
   message,
   optionalBytes,
   text,
@@ -25,7 +25,7 @@ import { invalidArgument } from '../errors.js';
  * argument of each field is its protobuf field number. Field names match those in contract.ts where possible,
  * so that many messages can be used as the contract's objects without conversion.
  */
-const headerField = (id = 1) => packedReader(id, () => responseHeader);
+const headerField = (fieldNumber = 1) => packedReader(fieldNumber, () => responseHeader);
 
 export const responseHeader = message({
   clusterId: hex(1),
@@ -73,7 +73,7 @@ export const rangeRequest = message({
 });
 export const rangeResponse = message({
   header: headerField(),
-  kvs: many(2, () => keyValue),
+  kvs: messageList(2, () => keyValue),
   more: bool(3),
   count: int(4),
 });
@@ -90,7 +90,7 @@ export const deleteRangeRequest = message({ key: bytes(1), rangeEnd: optionalByt
 export const deleteRangeResponse = message({
   header: headerField(),
   deleted: int(2),
-  prevKvs: many(3, () => keyValue),
+  prevKvs: messageList(3, () => keyValue),
 });
 export const compare = message({
   result: choice(1, ['equal', 'greater', 'less', 'notEqual']),
@@ -162,14 +162,14 @@ const responseOp: MessageType<ResponseOp, ResponseOpInput> = message({
   txn: packedReader(4, () => txnResponse),
 });
 export const txnRequest: MessageType<TxnRequestMessage, TxnRequestInput> = message({
-  compare: many(1, () => compare),
-  success: many(2, () => requestOp),
-  failure: many(3, () => requestOp),
+  compare: messageList(1, () => compare),
+  success: messageList(2, () => requestOp),
+  failure: messageList(3, () => requestOp),
 });
 export const txnResponse: MessageType<TxnResponseMessage, TxnResponseInput> = message({
   header: headerField(),
   succeeded: bool(2),
-  responses: many(3, () => responseOp),
+  responses: messageList(3, () => responseOp),
 });
 export const compactionRequest = message({ revision: int(1), physical: bool(2) });
 
@@ -180,7 +180,7 @@ const watchCreateRequest = message({
   rangeEnd: optionalBytes(2),
   startRevision: int(3),
   progressNotify: bool(4),
-  filters: manyChoices(5, ['noPut', 'noDelete']),
+  filters: enumList(5, ['noPut', 'noDelete']),
   prevKv: bool(6),
   watchId: wholeId(7),
   fragment: bool(8),
@@ -199,7 +199,7 @@ export const watchResponse = message({
   compactRevision: int(5),
   cancelReason: text(6),
   fragment: bool(7),
-  events: many(11, () => event),
+  events: messageList(11, () => event),
 });
 
 /* ---------------------------------------------------------------- leases */
@@ -214,29 +214,29 @@ export const leaseTimeToLiveResponse = message({
   id: int64(2),
   ttl: int(3),
   grantedTtl: int(4),
-  keys: manyBytes(5),
+  keys: bytesList(5),
 });
-export const leaseLeasesResponse = message({ header: headerField(), leases: many(2, () => leaseId) });
+export const leaseLeasesResponse = message({ header: headerField(), leases: messageList(2, () => leaseId) });
 
 /* ---------------------------------------------------------------- cluster and maintenance */
 
 const member = message({
   id: hex(1),
   name: text(2),
-  peerUrls: manyTexts(3),
-  clientUrls: manyTexts(4),
+  peerUrls: textList(3),
+  clientUrls: textList(4),
   isLearner: bool(5),
 });
 export const memberListRequest = message({ linearizable: bool(1) });
-export const memberAddRequest = message({ peerUrls: manyTexts(1), isLearner: bool(2) });
+export const memberAddRequest = message({ peerUrls: textList(1), isLearner: bool(2) });
 export const memberAddResponse = message({
   header: headerField(),
   member: packedReader(2, () => member),
-  members: many(3, () => member),
+  members: messageList(3, () => member),
 });
 export const memberId = message({ id: hex(1) });
-export const memberUpdateRequest = message({ id: hex(1), peerUrls: manyTexts(2) });
-export const membersResponse = message({ header: headerField(), members: many(2, () => member) });
+export const memberUpdateRequest = message({ id: hex(1), peerUrls: textList(2) });
+export const membersResponse = message({ header: headerField(), members: messageList(2, () => member) });
 
 const alarmTypes = ['none', 'noSpace', 'corrupt'] as const;
 const alarmMember = message({ memberId: hex(1), alarm: choice(2, alarmTypes) });
@@ -245,7 +245,7 @@ export const alarmRequest = message({
   memberId: hex(2),
   alarm: choice(3, alarmTypes),
 });
-export const alarmResponse = message({ header: headerField(), alarms: many(2, () => alarmMember) });
+export const alarmResponse = message({ header: headerField(), alarms: messageList(2, () => alarmMember) });
 export const statusResponse = message({
   header: headerField(),
   version: text(2),
@@ -254,7 +254,7 @@ export const statusResponse = message({
   raftIndex: int(5),
   raftTerm: int(6),
   raftAppliedIndex: int(7),
-  errors: manyTexts(8),
+  errors: textList(8),
   dbSizeInUse: int(9),
   isLearner: bool(10),
 });
@@ -283,8 +283,8 @@ export const userAddRequest = message({
 export const nameRequest = message({ name: text(1) });
 export const userRole = message({ user: text(1), role: text(2) });
 /** Lists a user's roles, all users, or all roles. */
-export const namesResponse = message({ header: headerField(), names: manyTexts(2) });
-export const roleGetResponse = message({ header: headerField(), permissions: many(2, () => permission) });
+export const namesResponse = message({ header: headerField(), names: textList(2) });
+export const roleGetResponse = message({ header: headerField(), permissions: messageList(2, () => permission) });
 export const roleGrantPermissionRequest = message({ name: text(1), permission: packedReader(2, () => permission) });
 export const roleRevokePermissionRequest = message({
   role: text(1),

@@ -69,10 +69,10 @@ export class ProgressCheck {
   async isDelivered({ from, through }: { readonly from: number; readonly through: number }): Promise<boolean> {
     if (through < from) return true;
     if (this.#hasFilters) return false;
-    this.#keyCount ??= await this.#keysAt(from - 1);
+    this.#keyCount ??= await this.#countKeysAt(from - 1);
     try {
-      const newer = { ...this.#range, minModRevision: from, keysOnly: true, limit: 1, revision: through };
-      const { kvs, count } = await this.#source.range(newer);
+      const newerKeysRequest = { ...this.#range, minModRevision: from, keysOnly: true, limit: 1, revision: through };
+      const { kvs, count } = await this.#source.range(newerKeysRequest);
       return kvs.length === 0 && count === this.#keyCount;
     } catch (error) {
       // Compacted meanwhile: the next progress response will have a newer revision.
@@ -81,7 +81,7 @@ export class ProgressCheck {
     }
   }
 
-  async #keysAt(revision: number): Promise<number> {
+  async #countKeysAt(revision: number): Promise<number> {
     if (revision === 0) return 0;
     try {
       return (await this.#source.range({ ...this.#range, countOnly: true, revision })).count;

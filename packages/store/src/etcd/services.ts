@@ -22,27 +22,27 @@ function createMethodFactory(prefix: string) {
   });
 }
 
-const kv = createMethodFactory('etcdserverpb.KV');
+const kvMethod = createMethodFactory('etcdserverpb.KV');
 export const kvMethods = {
-  range: kv('Range', m.rangeRequest, m.rangeResponse),
-  put: kv('Put', m.putRequest, m.putResponse),
-  deleteRange: kv('DeleteRange', m.deleteRangeRequest, m.deleteRangeResponse),
-  txn: kv('Txn', m.txnRequest, m.txnResponse),
-  compact: kv('Compact', m.compactionRequest, m.headerOnly),
+  range: kvMethod('Range', m.rangeRequest, m.rangeResponse),
+  put: kvMethod('Put', m.putRequest, m.putResponse),
+  deleteRange: kvMethod('DeleteRange', m.deleteRangeRequest, m.deleteRangeResponse),
+  txn: kvMethod('Txn', m.txnRequest, m.txnResponse),
+  compact: kvMethod('Compact', m.compactionRequest, m.headerOnly),
 };
 
 /** A bidirectional stream. */
 export const watchMethod = createMethodFactory('etcdserverpb.Watch')('Watch', m.watchRequest, m.watchResponse);
 
-const lease = createMethodFactory('etcdserverpb.Lease');
+const leaseMethod = createMethodFactory('etcdserverpb.Lease');
 export const leaseMethods = {
-  grant: lease('LeaseGrant', m.leaseGrantRequest, m.leaseGrantResponse),
-  revoke: lease('LeaseRevoke', m.leaseId, m.headerOnly),
-  timeToLive: lease('LeaseTimeToLive', m.leaseTimeToLiveRequest, m.leaseTimeToLiveResponse),
-  leases: lease('LeaseLeases', m.empty, m.leaseLeasesResponse),
+  grant: leaseMethod('LeaseGrant', m.leaseGrantRequest, m.leaseGrantResponse),
+  revoke: leaseMethod('LeaseRevoke', m.leaseId, m.headerOnly),
+  timeToLive: leaseMethod('LeaseTimeToLive', m.leaseTimeToLiveRequest, m.leaseTimeToLiveResponse),
+  leases: leaseMethod('LeaseLeases', m.empty, m.leaseLeasesResponse),
 };
 /** A bidirectional stream. */
-export const leaseKeepAliveMethod = lease('LeaseKeepAlive', m.leaseId, m.leaseKeepAliveResponse);
+export const leaseKeepAliveMethod = leaseMethod('LeaseKeepAlive', m.leaseId, m.leaseKeepAliveResponse);
 
 const clusterMethod = createMethodFactory('etcdserverpb.Cluster');
 export const clusterMethods = {
@@ -53,17 +53,17 @@ export const clusterMethods = {
   memberPromote: clusterMethod('MemberPromote', m.memberId, m.membersResponse),
 };
 
-const maintenance = createMethodFactory('etcdserverpb.Maintenance');
+const maintenanceMethod = createMethodFactory('etcdserverpb.Maintenance');
 export const maintenanceMethods = {
-  alarm: maintenance('Alarm', m.alarmRequest, m.alarmResponse),
-  status: maintenance('Status', m.empty, m.statusResponse),
-  defragment: maintenance('Defragment', m.empty, m.headerOnly),
-  hash: maintenance('Hash', m.empty, m.hashResponse),
-  hashKv: maintenance('HashKV', m.hashKvRequest, m.hashKvResponse),
-  moveLeader: maintenance('MoveLeader', m.moveLeaderRequest, m.headerOnly),
+  alarm: maintenanceMethod('Alarm', m.alarmRequest, m.alarmResponse),
+  status: maintenanceMethod('Status', m.empty, m.statusResponse),
+  defragment: maintenanceMethod('Defragment', m.empty, m.headerOnly),
+  hash: maintenanceMethod('Hash', m.empty, m.hashResponse),
+  hashKv: maintenanceMethod('HashKV', m.hashKvRequest, m.hashKvResponse),
+  moveLeader: maintenanceMethod('MoveLeader', m.moveLeaderRequest, m.headerOnly),
 };
 /** The response is a stream. */
-export const snapshotMethod = maintenance('Snapshot', m.empty, m.snapshotResponse);
+export const snapshotMethod = maintenanceMethod('Snapshot', m.empty, m.snapshotResponse);
 
 const authMethod = createMethodFactory('etcdserverpb.Auth');
 export const authMethods = {
@@ -86,10 +86,10 @@ export const authMethods = {
   roleRevokePermission: authMethod('RoleRevokePermission', m.roleRevokePermissionRequest, m.headerOnly),
 };
 
-const lock = createMethodFactory('v3lockpb.Lock');
+const lockMethod = createMethodFactory('v3lockpb.Lock');
 export const lockMethods = {
-  lock: lock('Lock', m.lockRequest, m.lockResponse),
-  unlock: lock('Unlock', m.unlockRequest, m.headerOnly),
+  lock: lockMethod('Lock', m.lockRequest, m.lockResponse),
+  unlock: lockMethod('Unlock', m.unlockRequest, m.headerOnly),
 };
 
 const electionMethod = createMethodFactory('v3electionpb.Election');

@@ -149,7 +149,7 @@ function textOf(error: unknown): string {
 }
 
 /** Texts of grpc-js for calls that never left this process, so that nothing was executed. */
-const neverSent =
+const neverSentPattern =
   /^(No connection established|Name resolution failed|The channel has been closed|Channel closed)/i;
 
 /**
@@ -159,14 +159,14 @@ const neverSent =
 export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: boolean }): StoreError {
   const knownCode = storeCodesByMessage.get(status.details);
   const unsent =
-    (status.code === grpcCodes.unavailable && neverSent.test(status.details)) ||
+    (status.code === grpcCodes.unavailable && neverSentPattern.test(status.details)) ||
     status.details === `${prefix}rpc not supported for learner`;
   const code = knownCode ?? toStoreCode(status.code);
-  const lost = code === 'unavailable' || code === 'timeout' || code === 'answerTooLarge';
+  const isOutcomeUnknown = code === 'unavailable' || code === 'timeout' || code === 'answerTooLarge';
   const retryable = unsent || code === 'noLeader' || code === 'tooManyRequests';
   return new StoreError(code, status.details, {
     retryable,
-    mayHaveExecuted: options.write && lost && !unsent,
+    mayHaveExecuted: options.write && isOutcomeUnknown && !unsent,
   });
 }
 

@@ -18,7 +18,7 @@ import type * as m from './messages.js';
  * the same in both and need no conversion.
  */
 
-const noHeader: ResponseHeader = {
+const emptyHeader: ResponseHeader = {
   clusterId: '0'.repeat(16),
   memberId: '0'.repeat(16),
   revision: 0,
@@ -27,16 +27,16 @@ const noHeader: ResponseHeader = {
 
 /** Servers always send a header, except in the responses within a txn. */
 export function headerOf(response: { readonly header?: ResponseHeader | undefined }): ResponseHeader {
-  return response.header ?? noHeader;
+  return response.header ?? emptyHeader;
 }
 
-function invalid(text: string): StoreError {
+function invalidArgumentError(text: string): StoreError {
   return new StoreError('invalidArgument', `etcdserver: ${text}`);
 }
 
 /** Like etcd, rejects invalid requests before they reach the log, with etcd's texts. */
 function requireKey(request: { readonly key: Uint8Array }): void {
-  if (request.key.byteLength === 0) throw invalid('key is not provided');
+  if (request.key.byteLength === 0) throw invalidArgumentError('key is not provided');
 }
 
 export function checkRange<R extends KeyRange>(request: R): R {
@@ -46,8 +46,8 @@ export function checkRange<R extends KeyRange>(request: R): R {
 
 export function toPut(request: Message<typeof m.putRequest>): Operation {
   requireKey(request);
-  if (request.ignoreValue && request.value.byteLength > 0) throw invalid('value is provided');
-  if (request.ignoreLease && request.lease !== 0n) throw invalid('lease is provided');
+  if (request.ignoreValue && request.value.byteLength > 0) throw invalidArgumentError('value is provided');
+  if (request.ignoreLease && request.lease !== 0n) throw invalidArgumentError('lease is provided');
   return { type: 'put', ...request };
 }
 
@@ -68,7 +68,7 @@ function toOperation(op: m.RequestOp): Operation {
   if (op.put !== undefined) return toPut(op.put);
   if (op.deleteRange !== undefined) return toDeleteRange(op.deleteRange);
   if (op.txn !== undefined) return { type: 'txn', ...toTxn(op.txn) };
-  throw invalid('key not found');
+  throw invalidArgumentError('key not found');
 }
 
 function toCompare(compare: Message<typeof m.compare>): Compare {
@@ -175,7 +175,7 @@ function toOperationResponse(op: m.ResponseOp): OperationResponse {
   throw new StoreError('corrupt', 'an answer of the txn is of a kind that is not known');
 }
 
-const noKeyValue: KeyValue = {
+const emptyKeyValue: KeyValue = {
   key: new Uint8Array(),
   value: new Uint8Array(),
   createRevision: 0,
@@ -185,6 +185,6 @@ const noKeyValue: KeyValue = {
 };
 
 export function toEvent(event: Message<typeof m.event>): StoreEvent {
-  const { type, kv = noKeyValue, prevKv } = event;
+  const { type, kv = emptyKeyValue, prevKv } = event;
   return prevKv === undefined ? { type, kv } : { type, kv, prevKv };
 }

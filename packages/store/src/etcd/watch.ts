@@ -25,7 +25,7 @@ export interface EtcdWatchSource {
   /** Called when the stream fails, so that the client switches to another member. */
   onFailure(): void;
   /** Called when the watch closes. */
-  over(): void;
+  onClose(): void;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -67,7 +67,7 @@ export class EtcdWatch implements StoreWatch {
   }
 
   /** Moves the watch to another member, because its member seems to hang. */
-  leave(): void {
+  reconnect(): void {
     this.#stream?.cancel();
   }
 
@@ -75,7 +75,7 @@ export class EtcdWatch implements StoreWatch {
     if (this.#closed) return;
     this.#closed = true;
     this.#stream?.cancel();
-    this.#source.over();
+    this.#source.onClose();
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<WatchResponse> {
@@ -155,7 +155,7 @@ export class EtcdWatch implements StoreWatch {
   ): Promise<WatchResponse | undefined> {
     const header = headerOf(response);
     if (response.watchId >= 0 || (await progress.isExact())) {
-      this.#moveTo(header.revision + 1);
+      this.#advanceToRevision(header.revision + 1);
       return { header, events: [] };
     }
     if (this.#partialEventCount > 0) return undefined; // In the middle of a revision.
@@ -166,16 +166,16 @@ export class EtcdWatch implements StoreWatch {
   #advanceResumePoint({ events, fragment }: Message<typeof m.watchResponse>, deliveredCount: number): void {
     const lastRevision = events.at(-1)?.kv?.modRevision ?? 0;
     if (!fragment) {
-      this.#moveTo(lastRevision + 1);
+      this.#advanceToRevision(lastRevision + 1);
       return;
     }
-    const lastRevisionEvents = events.filter((event) => event.kv?.modRevision === lastRevision).length;
+    const lastRevisionEventCount = events.filter((event) => event.kv?.modRevision === lastRevision).length;
     const isSameRevision = this.#nextRevision === lastRevision;
-    this.#moveTo(lastRevision);
-    this.#partialEventCount = isSameRevision ? this.#partialEventCount + deliveredCount : lastRevisionEvents;
+    this.#advanceToRevision(lastRevision);
+    this.#partialEventCount = isSameRevision ? this.#partialEventCount + deliveredCount : lastRevisionEventCount;
   }
 
-  #moveTo(revision: number): void {
+  #advanceToRevision(revision: number): void {
     if (revision <= this.#nextRevision) return;
     this.#nextRevision = revision;
     this.#partialEventCount = 0;

@@ -39,16 +39,16 @@ export class ConnectionCounter {
   }
 
   /** Counts one connection to a Service port, given as `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
-  add(port: string, outcome: CountedOutcome, openedMs: number): void {
-    if (!this.#journal.isKept) return;
+  add(port: string, outcome: CountedOutcome, openedAtMs: number): void {
+    if (!this.#journal.isEnabled) return;
     let count = this.#counts.get(port);
     if (count === undefined) {
-      count = { fromMs: openedMs, toMs: openedMs, succeeded: 0, failed: 0 };
+      count = { fromMs: openedAtMs, toMs: openedAtMs, succeeded: 0, failed: 0 };
       this.#counts.set(port, count);
       this.#timer ??= this.#timers.setTimeout(() => this.flush(), periodMs);
     }
-    count.fromMs = Math.min(count.fromMs, openedMs);
-    count.toMs = Math.max(count.toMs, openedMs);
+    count.fromMs = Math.min(count.fromMs, openedAtMs);
+    count.toMs = Math.max(count.toMs, openedAtMs);
     if (outcome === 'retried') count.retried = (count.retried ?? 0) + 1;
     if (outcome === 'succeeded' || outcome === 'retried') {
       count.succeeded += 1;
@@ -56,8 +56,8 @@ export class ConnectionCounter {
     }
     count.failed += 1;
     if (outcome === 'denied') count.denied = (count.denied ?? 0) + 1;
-    count.failedFromMs = Math.min(count.failedFromMs ?? openedMs, openedMs);
-    count.failedToMs = Math.max(count.failedToMs ?? openedMs, openedMs);
+    count.failedFromMs = Math.min(count.failedFromMs ?? openedAtMs, openedAtMs);
+    count.failedToMs = Math.max(count.failedToMs ?? openedAtMs, openedAtMs);
   }
 
   /** Reports the counts so far. */

@@ -32,7 +32,7 @@ export class ConnectionJoiner {
   readonly #pendingHops = new Map<string, { readonly record: HopRecord; readonly sinceMs: number }>();
   readonly #hopsByUpstream = new Map<string, Hop>();
   /** The most recently reported connection that contains each hop. */
-  readonly #joined = new Map<string, Connection>();
+  readonly #connectionsByHopId = new Map<string, Connection>();
   /** Recent DNS queries, keyed by the first label of the queried name. */
   readonly #queries = new Map<string, readonly { question: DnsQuery; source: string }[]>();
 
@@ -66,7 +66,7 @@ export class ConnectionJoiner {
         this.#pendingHops.delete(id);
         const connection = this.#buildConnection(hops);
         if (connection === undefined) continue;
-        for (const joinedHop of connection.hops) setBounded(this.#joined, joinedHop.id, connection);
+        for (const joinedHop of connection.hops) setBounded(this.#connectionsByHopId, joinedHop.id, connection);
         completedRecords.push({ connection, ...message });
       }
     return completedRecords.sort((a, b) => a.timeMs - b.timeMs);
@@ -78,9 +78,9 @@ export class ConnectionJoiner {
       return [hop];
     // Source ports are reused, so the two hops must also overlap in time.
     const startOffsetMs = hop.startMs - previousHop.startMs;
-    const isDuring =
+    const overlapsInTime =
       startOffsetMs > -clockSkewMs && (previousHop.outcome === 'open' || startOffsetMs < previousHop.durationMs + clockSkewMs);
-    if (!isDuring) return [hop];
+    if (!overlapsInTime) return [hop];
     // An immediate reset looks like a refusal to the sender, but this hop proves that the attempt arrived.
     const attempts = previousHop.attempts.map((attempt) =>
       attempt === previousHop.attempts.at(-1) ? { ...attempt, result: 'connected' as const } : attempt,
@@ -94,7 +94,7 @@ export class ConnectionJoiner {
     if (hops.at(-2)?.abandoned?.includes(hop.source)) return undefined;
     const { id, startMs, durationMs, sentBytes, receivedBytes, outcome, reason } = hop;
     const resultFields = { durationMs, sentBytes, receivedBytes, outcome, reason };
-    const reportedConnection = this.#joined.get(id);
+    const reportedConnection = this.#connectionsByHopId.get(id);
     if (reportedConnection !== undefined && reportedConnection.id !== id)
       // A component that crashes cannot record that the connection closed, so use the outcome of the previous
       // hop.
@@ -121,21 +121,21 @@ export class ConnectionJoiner {
   #takeQueries(firstHop: Hop, service: string): DnsQuery[] {
     const [namespace, label = ''] = service.split('/');
     const recentQueries = this.#queries.get(label) ?? [];
-    const matching = recentQueries.filter(({ question: { timeMs }, source }) => {
+    const clientQueries = recentQueries.filter(({ question: { timeMs }, source }) => {
       const dnsHop = this.#hopsByUpstream.get(source);
       const precedesConnection =
         dnsHop !== undefined && dnsHop.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
       return precedesConnection && clientHostOf(dnsHop) === clientHostOf(firstHop);
     });
     if (
-      !matching.some(({ question }) => question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`))
+      !clientQueries.some(({ question }) => question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`))
     )
       return [];
     this.#queries.set(
       label,
-      recentQueries.filter((entry) => !matching.includes(entry)),
+      recentQueries.filter((entry) => !clientQueries.includes(entry)),
     );
-    return matching.map(({ question }) => question).sort((a, b) => a.timeMs - b.timeMs);
+    return clientQueries.map(({ question }) => question).sort((a, b) => a.timeMs - b.timeMs);
   }
 }
 

@@ -31,5 +31,5 @@ export interface Observation {
 
 /** Sends an observation to the history service, through the journal's `connections` queue. */
 export function recordObservation(journal: Journal, observation: Observation): void {
-  if (journal.isKept) journal.add('connections', JSON.stringify(observation));
+  if (journal.isEnabled) journal.add('connections', JSON.stringify(observation));
 }

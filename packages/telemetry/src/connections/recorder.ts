@@ -14,11 +14,11 @@ const failuresPerSecondMax = 20;
  * Recording a connection costs about as much as proxying it. After `connections` connections within one
  * second, the `underLoad` limit applies for `seconds` seconds.
  */
-const load = { connections: 100, seconds: 10 };
+const highLoad = { connections: 100, seconds: 10 };
 /** Limit of Services whose skipped connections are counted. */
 const servicesMax = 1_000;
 /** A connection is recorded as open after this time, and again at this interval while bytes pass. */
-const openMs = 1_000;
+const openRecordIntervalMs = 1_000;
 
 export interface HopRecorderOptions {
   readonly timers: Timers;
@@ -28,7 +28,7 @@ export interface HopRecorderOptions {
    * Finds out who the client is. If the result is a promise, which must not reject, the hop is recorded after
    * it resolves. The function passes to `onSearch` any lookup that needs the client's socket to stay open.
    */
-  readonly identify?: (
+  readonly identifyClient?: (
     start: HopStart,
     isWatched: boolean,
     onSearch: (search: Promise<unknown>) => void,
@@ -73,7 +73,7 @@ export class HopRecorder {
     if (second !== this.#currentSecond) this.#countThisSecond = 0;
     this.#currentSecond = second;
     this.#countThisSecond += 1;
-    if (this.#countThisSecond === load.connections) this.#loadUntilSecond = second + load.seconds;
+    if (this.#countThisSecond === highLoad.connections) this.#loadUntilSecond = second + highLoad.seconds;
     const unwatchedMax = second < this.#loadUntilSecond ? perSecondMax.underLoad : perSecondMax.unwatched;
     const sequence = this.#countThisSecond;
     const createHeader = (skipped: number): HopHeader => {
@@ -219,7 +219,7 @@ export class HopTrace {
     const onSearch = (search: Promise<unknown>) => {
       this.search = search;
     };
-    this.#client = this.#options.identify?.(this.#header, isWatched(this.#options), onSearch) ?? {};
+    this.#client = this.#options.identifyClient?.(this.#header, isWatched(this.#options), onSearch) ?? {};
   }
 
   #elapsedMs(): number {
@@ -232,7 +232,7 @@ export class HopTrace {
     this.#timer = this.#options.timers.setTimeout(() => {
       this.#timer = undefined;
       if (this.#stalledAtMs === undefined) this.#record('open', '');
-    }, openMs);
+    }, openRecordIntervalMs);
   }
 
   #record(outcome: Outcome, reason: string, stall?: Hop['stall']): void {

@@ -10,7 +10,7 @@ import { decodeForDisplay, type Fields, type Parse } from './values.js';
  * Matches the API paths whose bodies may be shown. It excludes paths with percent escapes, with "." or ".."
  * as a name, or with a subresource that is not listed here.
  */
-const objectPath = new RegExp(
+const objectPathPattern = new RegExp(
   [
     String.raw`^/(?:api|apis/(?<group>[\w.-]+))/v\w+`,
     String.raw`(?:/namespaces/[\w-]+(?=/(?!status$|finalize$)))?`,
@@ -91,7 +91,7 @@ export function watchContent(path: string, bytes: Uint8Array): MessageContent | 
 }
 
 function resourceOf(path: string): Resource | undefined {
-  const { group = '', resource } = objectPath.exec(path)?.groups ?? {};
+  const { group = '', resource } = objectPathPattern.exec(path)?.groups ?? {};
   return resource === undefined ? undefined : { group, resource };
 }
 

@@ -86,11 +86,11 @@ export class MessageArchive {
 
   open(message: ListedMessage): OpenedMessage {
     const timeDistanceMs = ({ timeMs }: ListedMessage) => Math.abs(timeMs - message.timeMs);
-    const opposite = (this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []).toSorted(
+    const reverseMessages = (this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []).toSorted(
       (a, b) => timeDistanceMs(a) - timeDistanceMs(b),
     );
-    const request = opposite.find((other) => this.#isPair(other, message)) ?? message;
-    const response = request === message ? opposite.find((other) => this.#isPair(message, other)) : message;
+    const request = reverseMessages.find((other) => this.#isRequestAndResponse(other, message)) ?? message;
+    const response = request === message ? reverseMessages.find((other) => this.#isRequestAndResponse(message, other)) : message;
     const [requestContent, responseContent] = [
       this.#contentOf(request),
       response && this.#contentOf(response),
@@ -120,7 +120,7 @@ export class MessageArchive {
     return text === undefined ? undefined : JSON.parse(text);
   }
 
-  #isPair(request: ListedMessage, response: ListedMessage): boolean {
+  #isRequestAndResponse(request: ListedMessage, response: ListedMessage): boolean {
     const afterMs = response.timeMs - request.timeMs;
     if (afterMs < -skewMsMax || afterMs > responseMsMax || !response.kind.startsWith(request.kind))
       return false;

@@ -12,7 +12,7 @@ const costRange = { bytesMin: 512, bytesMax: 512 * 1024 };
 /** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
 const reserves: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
 /** Limits for one body: total characters, characters per string, and items per array. */
-const limits = { characters: 16 * 1024, text: 300, items: 20 };
+const bodyLimits = { characters: 16 * 1024, text: 300, items: 20 };
 
 /**
  * A token bucket that limits how many message bodies a component decodes for one client that inspects its
@@ -28,42 +28,42 @@ export class ContentBudget {
 
   /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
   capture(record: MessageRecord, readContent: ReadContent | undefined): string {
-    if (readContent === undefined) return neverCaptured;
+    if (readContent === undefined) return neverCapturedPlaceholder;
     if (this.#remainingBytes <= reserves[rankOf(record)]) return skipped;
     const text = textOf(readContent);
-    if (text !== neverCaptured)
+    if (text !== neverCapturedPlaceholder)
       this.#remainingBytes -= Math.max(costRange.bytesMin, text.length, Math.min(costRange.bytesMax, record.bytes));
     return text;
   }
 }
 
-const note = (text: string) => JSON.stringify({ body: `(${text})` });
-const neverCaptured = note('the content of such a message is never captured');
-const skipped = note('skipped: there were too many messages');
+const placeholder = (text: string) => JSON.stringify({ body: `(${text})` });
+const neverCapturedPlaceholder = placeholder('the content of such a message is never captured');
+const skipped = placeholder('skipped: there were too many messages');
 
 function textOf(readContent: ReadContent): string {
   try {
     const content = readContent();
-    if (content === undefined) return neverCaptured;
+    if (content === undefined) return neverCapturedPlaceholder;
     const { body, request, writes, revisions } = content;
     // The archive expects `writes` as the first field.
     return JSON.stringify({
       writes,
       body: shortened(body),
       request: shortened(request),
-      revisions: revisions?.slice(0, limits.items),
+      revisions: revisions?.slice(0, bodyLimits.items),
     });
   } catch {
     // The error of a decoder may quote the message, so it must not be shown or logged.
-    return note('the content could not be decoded');
+    return placeholder('the content could not be decoded');
   }
 }
 
 function shortened(body: unknown): unknown {
-  let charactersLeft = limits.characters;
+  let charactersLeft = bodyLimits.characters;
   const truncateText = (text: string) => {
-    charactersLeft -= Math.min(text.length, limits.text) + '"":'.length;
-    return text.length > limits.text ? `${text.slice(0, limits.text)}...` : text;
+    charactersLeft -= Math.min(text.length, bodyLimits.text) + '"":'.length;
+    return text.length > bodyLimits.text ? `${text.slice(0, bodyLimits.text)}...` : text;
   };
   const copyTruncated = (value: unknown): unknown => {
     if (typeof value === 'string' || typeof value === 'bigint') return truncateText(String(value));
@@ -71,7 +71,7 @@ function shortened(body: unknown): unknown {
     if (typeof value !== 'object' || value === null) return value;
     const allEntries = Object.entries(value);
     const retainedEntries: [string, unknown][] = [];
-    for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
+    for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, bodyLimits.items))
       if (charactersLeft > 0) retainedEntries.push([truncateText(name), copyTruncated(child)]);
     if (retainedEntries.length < allEntries.length) retainedEntries.push(['...', `(${allEntries.length - retainedEntries.length} more)`]);
     return isRecord(value) ? Object.fromEntries(retainedEntries) : retainedEntries.map(([, item]) => item);

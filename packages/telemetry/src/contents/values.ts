@@ -18,12 +18,12 @@ export function decodeForDisplay(
 ): unknown {
   if (bytes.byteLength === 0) return undefined;
   if (bytes.byteLength > decodedBytesMax) return `(${bytes.byteLength} bytes, too large to show)`;
-  const note = `(${bytes.byteLength} bytes in a form that is not shown)`;
+  const placeholder = `(${bytes.byteLength} bytes in a form that is not shown)`;
   try {
     const value = parse(bytes);
-    return typeof value === 'object' && value !== null ? redact(value) : note;
+    return typeof value === 'object' && value !== null ? redact(value) : placeholder;
   } catch {
     // The error of a parser quotes its input, so it must not be shown or logged.
-    return note;
+    return placeholder;
   }
 }

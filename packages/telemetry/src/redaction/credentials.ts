@@ -76,11 +76,11 @@ export interface Range {
  * `knownRanges`. Every rule sees the original text, because a partly masked credential is no longer recognizable.
  */
 export function redactFreeText(text: string, knownRanges: readonly Range[] = []): string {
-  return maskRanges(text, [...knownRanges, ...findCredentialRanges(text), ...namedValues(text, assignmentPattern)]);
+  return maskRanges(text, [...knownRanges, ...findCredentialRanges(text), ...findNamedValues(text, assignmentPattern)]);
 }
 
 function findCredentialRanges(text: string): Range[] {
-  const ranges = namedValues(text, flagOrQueryPattern);
+  const ranges = findNamedValues(text, flagOrQueryPattern);
   for (const pattern of credentialPatterns) {
     for (let match = pattern.exec(text); match !== null; match = pattern.exec(text))
       ranges.push({ start: match.index + (match[1]?.length ?? 0), end: pattern.lastIndex });
@@ -88,7 +88,7 @@ function findCredentialRanges(text: string): Range[] {
   return ranges;
 }
 
-function namedValues(text: string, namePattern: RegExp): Range[] {
+function findNamedValues(text: string, namePattern: RegExp): Range[] {
   const ranges: Range[] = [];
   for (const match of text.matchAll(namePattern)) {
     if (match.index < (ranges.at(-1)?.end ?? 0) || !isCredentialName(match[1] ?? match[2] ?? '')) continue;

@@ -4,7 +4,7 @@
  */
 
 /** In each pattern, the name of the group that matches says how to decode it. */
-const notations = [
+const escapePatterns = [
   // URLs
   /%u(?<high>d[89ab][\da-f]{2})%u(?<low>d[c-f][\da-f]{2})|%u?(?<hex>(?<=u)[\da-f]{4}|[\da-f]{2})/gi,
   // JSON and string literals
@@ -23,7 +23,7 @@ const namedCharacters = new Map([
   ...Object.entries({ a: '\x07', b: '\b', e: '\x1b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }),
   ...Object.entries({ amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }),
 ]);
-const layersMax = 2;
+const nestingDepthMax = 2;
 
 /** Stands for a character that a program could not print, or whose name is not known here. */
 export const unknownCharacter = '\ufffd';
@@ -37,10 +37,10 @@ export interface Escape {
 /** Returns every escape by its position. They may overlap, and each of them may be literal text instead. */
 export function findEscapes(text: string): Map<number, Escape> {
   const escapes = new Map<number, Escape>();
-  for (const notation of notations) {
-    for (let match = notation.exec(text); match !== null; match = notation.exec(text)) {
-      escapes.set(match.index, { character: decodeEscape(match), end: notation.lastIndex });
-      notation.lastIndex = match.index + 1;
+  for (const escapePattern of escapePatterns) {
+    for (let match = escapePattern.exec(text); match !== null; match = escapePattern.exec(text)) {
+      escapes.set(match.index, { character: decodeEscape(match), end: escapePattern.lastIndex });
+      escapePattern.lastIndex = match.index + 1;
     }
   }
   return escapes;
@@ -59,16 +59,16 @@ function decodeEscape({ groups = {} }: RegExpMatchArray): string {
 export interface Layer {
   readonly text: string;
   /** Converts a position in `text` to a position in the original. */
-  readonly origin: (position: number) => number;
+  readonly toOriginalPosition: (position: number) => number;
 }
 
 /** Returns the text, and the texts inside it if escaping is nested, as for a URL in a JSON string. */
-export function layersOf(text: string): Layer[] {
-  const layers = new Map<string, Layer>([[text, { text, origin: (position) => position }]]);
-  for (let depth = 0; depth < layersMax; depth += 1) {
-    for (const outer of [...layers.values()]) {
-      for (const notation of notations.filter((pattern) => outer.text.search(pattern) >= 0)) {
-        const innerLayer = decodeLayer(outer, notation);
+export function decodeLayers(text: string): Layer[] {
+  const layers = new Map<string, Layer>([[text, { text, toOriginalPosition: (position) => position }]]);
+  for (let depth = 0; depth < nestingDepthMax; depth += 1) {
+    for (const outerLayer of [...layers.values()]) {
+      for (const escapePattern of escapePatterns.filter((pattern) => outerLayer.text.search(pattern) >= 0)) {
+        const innerLayer = decodeLayer(outerLayer, escapePattern);
         if (!layers.has(innerLayer.text)) layers.set(innerLayer.text, innerLayer);
       }
     }
@@ -76,22 +76,22 @@ export function layersOf(text: string): Layer[] {
   return [...layers.values()];
 }
 
-function decodeLayer(outer: Layer, notation: RegExp): Layer {
+function decodeLayer(outerLayer: Layer, escapePattern: RegExp): Layer {
   const positions: number[] = [];
   let text = '';
   let readPosition = 0;
   const copyUntil = (end: number): void => {
-    text += outer.text.slice(readPosition, end);
+    text += outerLayer.text.slice(readPosition, end);
     for (; readPosition < end; readPosition += 1) positions.push(readPosition);
   };
-  for (const match of outer.text.matchAll(notation)) {
+  for (const match of outerLayer.text.matchAll(escapePattern)) {
     copyUntil(match.index);
     text += decodeEscape(match);
     while (positions.length < text.length) positions.push(readPosition);
     readPosition += match[0].length;
   }
-  copyUntil(outer.text.length);
-  return { text, origin: (position) => outer.origin(positions[position] ?? outer.text.length) };
+  copyUntil(outerLayer.text.length);
+  return { text, toOriginalPosition: (position) => outerLayer.toOriginalPosition(positions[position] ?? outerLayer.text.length) };
 }
 
 /** A range of the text that may be encoded binary data, with its decoded bytes. */

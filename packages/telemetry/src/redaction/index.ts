@@ -10,6 +10,6 @@ export { hiddenValue, redactFreeText, redactText } from './credentials.js';
 export { hiddenPlaceholder, withoutSecrets } from './live-messages.js';
 export { redactMessages } from './object-messages.js';
 export { type OutputSource, secretNames } from './pod-secrets.js';
-export { outputRedactor, redactOutput } from './program-output.js';
+export { createOutputRedactor, redactOutput } from './program-output.js';
 export { isHiddenInReports } from './report-fields.js';
 export { redactSetting, withoutCredentials } from './stored-objects.js';

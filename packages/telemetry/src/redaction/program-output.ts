@@ -43,11 +43,11 @@ const systemPhrases = new RegExp(
  * permission denied` becomes `(not kept): permission denied`.
  */
 export function redactOutput(text: string, source: OutputSource): string {
-  return outputRedactor(source)(text);
+  return createOutputRedactor(source)(text);
 }
 
 /** Like redactOutput, but indexes the credentials once for many texts. */
-export function outputRedactor(source: OutputSource): (text: string) => string {
+export function createOutputRedactor(source: OutputSource): (text: string) => string {
   const findCredentials = createCredentialFinder(podCredentials(source));
   return (text) => {
     const prefix = kubeletPrefix.exec(text)?.[0] ?? '';

@@ -1,4 +1,4 @@
-import { layersOf, unknownCharacter } from './escapes.js';
+import { decodeLayers, unknownCharacter } from './escapes.js';
 
 /** Programs and kubelets truncate and wrap text, so any piece of a value with this many bytes is masked. */
 export const pieceLength = 8;
@@ -16,7 +16,7 @@ export const decodedLengthMin = 3;
  * A secret may be a whole configuration file or URL. These patterns extract the values inside it: plain,
  * quoted, up to a space, a URL's password, and the password in a connection string of Go's MySQL driver.
  */
-const nestedValues = [
+const nestedValuePatterns = [
   /(?<=[=:] ?["']?)[^\s"'=:@/,;]{4,}/g,
   /(?<=[=:] ?(["']))(?:(?!\1).){4,100}(?=\1)/g,
   /(?<== ?|: )[^\s"']{4,}/g,
@@ -60,10 +60,10 @@ export class ValueIndex {
     this.#sortedPieces = [...pieces].sort();
     this.symbols = [...new Set(values.join('').match(/[^a-zA-Z\d]/gu))].map(toByteString);
     const firstByteCodes = new Set(this.#sortedPieces.map((piece) => piece.charCodeAt(0)));
-    const literals = Array.from(firstByteCodes, (code) =>
+    const characterClassParts = Array.from(firstByteCodes, (code) =>
       code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : '?\\x80-\\uffff',
     );
-    this.startPattern = new RegExp(`[${literals.join('')}+${unknownCharacter}]`);
+    this.startPattern = new RegExp(`[${characterClassParts.join('')}+${unknownCharacter}]`);
   }
 
   /** Whether a value contains these bytes, which must not be longer than a piece. */
@@ -101,9 +101,9 @@ function variantsOf(value: string): string[] {
       trimmed.replace(/\s+/g, ' '),
       toByteString(trimmed),
       ...urlSegmentsOf(trimmed),
-      ...nestedValues.flatMap((pattern) => trimmed.match(pattern) ?? []),
+      ...nestedValuePatterns.flatMap((pattern) => trimmed.match(pattern) ?? []),
     ]
-      .flatMap(layersOf)
+      .flatMap(decodeLayers)
       // After unescaping, characters below 256 may already be bytes.
       .flatMap(({ text }) => (/[\u0100-\uffff]/.test(text) ? [toByteString(text)] : [toByteString(text), text]))
       .concat(toByteString(trimmed).length < decodedLengthMin ? btoa(bytes) : [])

@@ -5,7 +5,7 @@
  * dropped as soon as no value contains it.
  */
 import type { Range } from './credentials.js';
-import { findEncodedBlocks, type Escape, findEscapes, layersOf, unknownCharacter } from './escapes.js';
+import { findEncodedBlocks, type Escape, findEscapes, decodeLayers, unknownCharacter } from './escapes.js';
 import { toByteString, decodedLengthMin, pieceLength, type ValueIndex } from './value-index.js';
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
@@ -25,13 +25,13 @@ interface Reading {
 /** Returns the ranges to mask, or undefined if the text is too ambiguous to search. */
 export function findValues(text: string, index: ValueIndex): Range[] | undefined {
   const search = new Search(index, text.length * stepsPerCharacterMax);
-  const ranges = layersOf(text).flatMap((layer) => {
+  const ranges = decodeLayers(text).flatMap((layer) => {
     const secretBlocks = [...findEncodedBlocks(layer.text)].filter(
       ({ bytes }) => search.scan(bytes, decodedLengthMin).length > 0,
     );
     return [...search.scan(layer.text, 1), ...secretBlocks].map(({ start, end }) => ({
-      start: layer.origin(start),
-      end: layer.origin(end),
+      start: layer.toOriginalPosition(start),
+      end: layer.toOriginalPosition(end),
     }));
   });
   return search.stepsLeft < 0 ? undefined : ranges;
@@ -59,14 +59,14 @@ class Search {
         let partials = incomingMatches;
         for (const byte of bytes) {
           partials = this.#extendMatches([...partials, ['', position]], byte);
-          for (const [matched, start] of partials) {
-            if (matched.length >= lengthMin && this.#isMatch(matched, text, { start, end }))
+          for (const [matchedBytes, start] of partials) {
+            if (matchedBytes.length >= lengthMin && this.#isMatch(matchedBytes, text, { start, end }))
               keepEarliest(startsByEnd, end, start);
           }
         }
-        for (const [matched, start] of partials) {
-          if (matched.length < pieceLength)
-            pending.set(end, keepEarliest(pending.get(end) ?? new Map(), matched, start));
+        for (const [matchedBytes, start] of partials) {
+          if (matchedBytes.length < pieceLength)
+            pending.set(end, keepEarliest(pending.get(end) ?? new Map(), matchedBytes, start));
         }
       }
     }
@@ -77,21 +77,21 @@ class Search {
     this.stepsLeft -= partials.length;
     if (this.stepsLeft < 0) return [];
     return partials
-      .map(([matched, start]): [string, number] => [matched + byte, start])
-      .filter(([matched]) => this.#index.contains(matched));
+      .map(([matchedBytes, start]): [string, number] => [matchedBytes + byte, start])
+      .filter(([matchedBytes]) => this.#index.contains(matchedBytes));
   }
 
   /**
    * A short prefix of a secret matches only if a word boundary follows it, and a short suffix only if a word
    * boundary precedes it.
    */
-  #isMatch(matched: string, text: string, { start, end }: Range): boolean {
+  #isMatch(matchedBytes: string, text: string, { start, end }: Range): boolean {
     const { shortValues, prefixes, suffixes } = this.#index;
     return (
-      matched.length === pieceLength ||
-      shortValues.has(matched) ||
-      (prefixes.has(matched) && !alphanumeric.test(text.charAt(end))) ||
-      (suffixes.has(matched) && !alphanumeric.test(text.charAt(start - 1)))
+      matchedBytes.length === pieceLength ||
+      shortValues.has(matchedBytes) ||
+      (prefixes.has(matchedBytes) && !alphanumeric.test(text.charAt(end))) ||
+      (suffixes.has(matchedBytes) && !alphanumeric.test(text.charAt(start - 1)))
     );
   }
 
@@ -101,12 +101,12 @@ class Search {
     const readings = [
       { character: literal, end: position + literal.length },
       ...(escapeSequence ? [escapeSequence] : []),
-    ].flatMap(({ character, end }) => this.#meaningsOf(character).map((bytes) => ({ bytes, end })));
+    ].flatMap(({ character, end }) => this.#possibleBytesOf(character).map((bytes) => ({ bytes, end })));
     fillerPattern.lastIndex = position;
     return fillerPattern.test(text) ? [...readings, { bytes: '', end: fillerPattern.lastIndex }] : readings;
   }
 
-  #meaningsOf(character: string): readonly string[] {
+  #possibleBytesOf(character: string): readonly string[] {
     const { symbols } = this.#index;
     if (character === unknownCharacter) return symbols;
     // A program with an ASCII locale prints question marks for other characters.

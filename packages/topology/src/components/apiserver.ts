@@ -49,7 +49,7 @@ export const apiserver = defineComponent({
     secure: { offset: 1, container: 6443 },
   },
   flags: (site) => ({
-    'secure-listen': site.listen('secure'),
+    'secure-listen': site.listenAddress('secure'),
     'etcd-servers': addressList(site.peers('etcd-raft')),
     timings: site.settings.timings,
     strict: site.settings.strict,

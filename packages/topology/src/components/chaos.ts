@@ -20,6 +20,6 @@ export const chaos = defineComponent({
     supervisor: site.settings.supervisor,
     'data-dir': site.dataDirectory,
   }),
-  container: { address: 60, firstMachine: 3, keepsData: true },
+  container: { address: 60, firstMachine: 3, hasDataVolume: true },
   page: { zone: 'others', task: 'injects faults' },
 });

@@ -21,8 +21,8 @@ export const dashboard = defineComponent({
     plain: { offset: 56, container: 8080, variable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },
   flags: (site) => ({
-    'secure-listen': site.listen('secure'),
-    'plain-listen': site.listen('plain'),
+    'secure-listen': site.listenAddress('secure'),
+    'plain-listen': site.listenAddress('plain'),
     apiserver: addressList(site.peers('apiserver', 'secure')),
     components: memberList(site.otherInstances()),
   }),

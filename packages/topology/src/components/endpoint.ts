@@ -20,7 +20,7 @@ export const endpoint = defineComponent({
     const peers = site.peers('apiserver', 'secure');
     const apiserverAddresses = addressList(peers);
     const hostsAreNames = peers.every(({ name, address }) => address.startsWith(`${name}:`));
-    const listenAddresses = [site.listen('api'), site.settings.advertisedApi ?? []].flat();
+    const listenAddresses = [site.listenAddress('api'), site.settings.advertisedApi ?? []].flat();
     return {
       forward: listenAddresses.map((address) => `${address}=${apiserverAddresses}`).join(';'),
       peers: hostsAreNames ? undefined : memberList(peers),

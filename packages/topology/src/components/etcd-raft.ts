@@ -23,7 +23,7 @@ export const etcdRaft = defineComponent({
     'initial-cluster-state': site.instanceSettings.joins && 'existing',
     'wait-for-members': true,
     'remote-restore': site.topology.containers === true || undefined,
-    'listen-client': site.listen('client'),
+    'listen-client': site.listenAddress('client'),
     timings: site.settings.timings,
     strict: site.settings.strict,
     'elect-on-disconnect': site.settings.electOnDisconnect,
@@ -36,6 +36,6 @@ export const etcdRaft = defineComponent({
     // costs a few per cent of CPU time.
     allocator: { MALLOC_TOP_PAD_: '16384' },
   },
-  container: { address: 20, keepsData: true },
+  container: { address: 20, hasDataVolume: true },
   page: { zone: 'store', colour: 'yellow' },
 });

@@ -30,7 +30,7 @@ export const history = defineComponent({
   container: {
     address: 65,
     firstMachine: 2,
-    keepsData: true,
+    hasDataVolume: true,
     variables: [
       'OTEL_EXPORTER_OTLP_LOGS_ENDPOINT',
       'OTEL_EXPORTER_OTLP_LOGS_HEADERS',

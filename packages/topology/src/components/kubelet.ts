@@ -67,7 +67,7 @@ export const kubelet = defineComponent({
   process: { semiSpaceMiB: 2, needsPublicCas: true },
   container: {
     address: 'machine',
-    keepsData: true,
+    hasDataVolume: true,
     // The kubelet sets addresses and routes, and manages files and processes of all users. Pods listen on low
     // ports.
     capabilities: [

@@ -6,8 +6,8 @@ import {
   int,
   type Message,
   type MessageInput,
-  many,
-  manyTexts,
+  messageList,
+  textList,
   message,
   text,
   textMap,
@@ -52,7 +52,7 @@ export const nodeCapability = {
 const emptyMessage = message({});
 const typed = message({ type: int(1) });
 const capability = message({ rpc: packedReader(1, () => typed) });
-const capabilities = message({ capabilities: many(1, () => capability) });
+const capabilities = message({ capabilities: messageList(1, () => capability) });
 const pluginCapability = message({ service: packedReader(1, () => typed), volumeExpansion: packedReader(2, () => typed) });
 
 const accessMode = message({
@@ -68,7 +68,7 @@ const accessMode = message({
   ]),
 });
 export type AccessMode = Message<typeof accessMode>['mode'];
-const mountVolume = message({ fsType: text(1), mountFlags: manyTexts(2), volumeMountGroup: text(3) });
+const mountVolume = message({ fsType: text(1), mountFlags: textList(2), volumeMountGroup: text(3) });
 const volumeCapability = message({
   block: packedReader(1, () => emptyMessage),
   mount: packedReader(2, () => mountVolume),
@@ -91,9 +91,9 @@ const volume = message({
   volumeId: text(2),
   contentSource: packedReader(4, () => contentSource),
 });
-const volumeStatus = message({ publishedNodeIds: manyTexts(1) });
+const volumeStatus = message({ publishedNodeIds: textList(1) });
 const listEntry = message({ volume: packedReader(1, () => volume), status: packedReader(2, () => volumeStatus) });
-const confirmedCapabilities = message({ volumeCapabilities: many(2, () => volumeCapability) });
+const confirmedCapabilities = message({ volumeCapabilities: messageList(2, () => volumeCapability) });
 const optionalBool = message({ value: bool(1) });
 
 const defineMethod = <Request, Response>(method: string, request: Request, response: Response) => ({
@@ -108,7 +108,7 @@ export const identityCalls = {
   getPluginCapabilities: defineMethod(
     'Identity/GetPluginCapabilities',
     emptyMessage,
-    message({ capabilities: many(1, () => pluginCapability) }),
+    message({ capabilities: messageList(1, () => pluginCapability) }),
   ),
   probe: defineMethod('Identity/Probe', emptyMessage, message({ ready: packedReader(1, () => optionalBool) })),
 };
@@ -121,7 +121,7 @@ export const controllerCalls = {
     message({
       name: text(1),
       capacityRange: packedReader(2, () => capacityRange),
-      volumeCapabilities: many(3, () => volumeCapability),
+      volumeCapabilities: messageList(3, () => volumeCapability),
       parameters: textMap(4),
       volumeContentSource: packedReader(6, () => contentSource),
       mutableParameters: textMap(8),
@@ -141,13 +141,13 @@ export const controllerCalls = {
   ),
   validateVolumeCapabilities: defineMethod(
     'Controller/ValidateVolumeCapabilities',
-    message({ volumeId: text(1), volumeCapabilities: many(3, () => volumeCapability) }),
+    message({ volumeId: text(1), volumeCapabilities: messageList(3, () => volumeCapability) }),
     message({ confirmed: packedReader(1, () => confirmedCapabilities), message: text(2) }),
   ),
   listVolumes: defineMethod(
     'Controller/ListVolumes',
     message({ maxEntries: int(1), startingToken: text(2) }),
-    message({ entries: many(1, () => listEntry), nextToken: text(2) }),
+    message({ entries: messageList(1, () => listEntry), nextToken: text(2) }),
   ),
   controllerExpandVolume: defineMethod(
     'Controller/ControllerExpandVolume',
@@ -164,7 +164,7 @@ export const registrationCalls = {
   getInfo: {
     path: '/pluginregistration.Registration/GetInfo',
     request: emptyMessage,
-    response: message({ type: text(1), name: text(2), endpoint: text(3), supportedVersions: manyTexts(4) }),
+    response: message({ type: text(1), name: text(2), endpoint: text(3), supportedVersions: textList(4) }),
   },
   notifyRegistrationStatus: {
     path: '/pluginregistration.Registration/NotifyRegistrationStatus',
@@ -249,7 +249,7 @@ export function accessModeOf(modes: readonly string[] = []): AccessMode {
 /**
  * Returns the identity service of a driver that has a controller, and expands volumes while they are used.
  */
-export function identityOf(name: string): GrpcHandlers<typeof identityCalls> {
+export function createIdentityService(name: string): GrpcHandlers<typeof identityCalls> {
   return {
     getPluginInfo: () => ({ name, vendorVersion: '1' }),
     getPluginCapabilities: () => ({

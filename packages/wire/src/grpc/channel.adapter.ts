@@ -121,8 +121,8 @@ function socketTo(path: string): Socket {
  * seconds if that is too long. Pure.
  */
 export function formatGrpcTimeout(ms: number): string {
-  const [whole, max] = [Math.max(1, Math.round(ms)), 99_999_999];
-  return whole <= max ? `${whole}m` : `${Math.min(max, Math.ceil(whole / 1000))}S`;
+  const [whole, valueMax] = [Math.max(1, Math.round(ms)), 99_999_999];
+  return whole <= valueMax ? `${whole}m` : `${Math.min(valueMax, Math.ceil(whole / 1000))}S`;
 }
 
 /** gRPC percent-encodes its status messages. */

@@ -7,7 +7,7 @@ import { ProtobufWriter } from './writer.js';
 const { varint, lengthDelimited } = wireTypes;
 
 /** Encoding of one value of a field, without its tag. */
-interface Kind<Out, In = Out> {
+interface ValueCodec<Out, In = Out> {
   readonly wire: number;
   /** Value of an absent field; undefined for messages, which may be absent. */
   readonly zero: Out | undefined;
@@ -94,11 +94,11 @@ export function message(fields: Fields): MessageType<Record<string, unknown>> {
   };
 }
 
-function plainField<Out, In>(id: number, kind: Kind<Out, In>): Field<Out, In, false> {
+function plainField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out, In, false> {
   return { ...single(id, kind), optional: false };
 }
 
-function single<Out, In>(id: number, kind: Kind<Out, In>): Omit<Field<Out, In>, 'optional'> {
+function single<Out, In>(id: number, kind: ValueCodec<Out, In>): Omit<Field<Out, In>, 'optional'> {
   const { wire } = kind;
   return {
     id,
@@ -120,7 +120,7 @@ function requireWireType(id: number, actualWireType: number, expectedWireType: n
   if (actualWireType !== expectedWireType) throw new ProtobufError(`field ${id} has wire type ${actualWireType}, not ${expectedWireType}`);
 }
 
-const bytesKind: Kind<Uint8Array> = {
+const bytesKind: ValueCodec<Uint8Array> = {
   wire: lengthDelimited,
   zero: new Uint8Array(),
   isZero: (value) => value.byteLength === 0,
@@ -131,7 +131,7 @@ const bytesKind: Kind<Uint8Array> = {
   },
 };
 
-const textKind: Kind<string> = {
+const textKind: ValueCodec<string> = {
   wire: lengthDelimited,
   zero: '',
   isZero: (value) => value === '',
@@ -143,7 +143,7 @@ const textKind: Kind<string> = {
   },
 };
 
-const intKind: Kind<number> = {
+const intKind: ValueCodec<number> = {
   wire: varint,
   zero: 0,
   isZero: (value) => value === 0,
@@ -151,7 +151,7 @@ const intKind: Kind<number> = {
   write: (writer, value) => writer.varint(value),
 };
 
-const boolKind: Kind<boolean> = {
+const boolKind: ValueCodec<boolean> = {
   wire: varint,
   zero: false,
   isZero: (value) => !value,
@@ -159,7 +159,7 @@ const boolKind: Kind<boolean> = {
   write: (writer) => writer.varint(1),
 };
 
-const int64Kind: Kind<bigint> = {
+const int64Kind: ValueCodec<bigint> = {
   wire: varint,
   zero: 0n,
   isZero: (value) => value === 0n,
@@ -171,7 +171,7 @@ const int64Kind: Kind<bigint> = {
  * Small ids are numbers, which are faster. A given value is always a number or always a bigint, so ids can be
  * compared and used as keys.
  */
-const idKind: Kind<number | bigint> = {
+const idKind: ValueCodec<number | bigint> = {
   wire: varint,
   zero: 0,
   isZero: (value) => value === 0,
@@ -187,7 +187,7 @@ const idKind: Kind<number | bigint> = {
 };
 
 const hexZero = '0'.repeat(16);
-const hexKind: Kind<string> = {
+const hexKind: ValueCodec<string> = {
   wire: varint,
   zero: hexZero,
   isZero: (value) => value === '' || value === hexZero,
@@ -202,7 +202,7 @@ const hexKind: Kind<string> = {
 function choiceKind<const Names extends readonly string[]>(
   names: Names,
   refuse?: () => never,
-): Kind<Names[number]> {
+): ValueCodec<Names[number]> {
   const zero: Names[number] | undefined = names[0];
   return {
     wire: varint,
@@ -224,7 +224,7 @@ function choiceKind<const Names extends readonly string[]>(
 }
 
 /** `type` is a function, because messages may refer to each other. */
-function messageKind<Out, In>(type: () => MessageType<Out, In>): Kind<Out, In> {
+function messageKind<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out, In> {
   return {
     wire: lengthDelimited,
     zero: undefined,
@@ -238,7 +238,7 @@ function messageKind<Out, In>(type: () => MessageType<Out, In>): Kind<Out, In> {
   };
 }
 
-function repeated<Out, In>(id: number, kind: Kind<Out, In>): Field<Out[], readonly In[], false> {
+function repeated<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out[], readonly In[], false> {
   const { wire } = kind;
   const packed = wire === varint;
   return {
@@ -291,15 +291,15 @@ export const choice = <const Names extends readonly string[]>(
 export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
   return { ...single(id, messageKind(type)), optional: true };
 }
-export const many = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
+export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
   repeated(id, messageKind(type));
-export const manyBytes = (id: number) => repeated(id, bytesKind);
-export const manyTexts = (id: number) => repeated(id, textKind);
-export const manyInts = (id: number) => repeated(id, intKind);
+export const bytesList = (id: number) => repeated(id, bytesKind);
+export const textList = (id: number) => repeated(id, textKind);
+export const intList = (id: number) => repeated(id, intKind);
 /** A `map<string, string>`, which has the format of a list of pairs. */
 export function textMap(id: number): Field<Record<string, string>, Readonly<Record<string, string>>, false> {
   const pair = message({ key: text(1), value: text(2) });
-  const pairs = many(id, () => pair);
+  const pairs = messageList(id, () => pair);
   return {
     ...pairs,
     initial: () => ({}),
@@ -315,7 +315,7 @@ export function textMap(id: number): Field<Record<string, string>, Readonly<Reco
   };
 }
 /** A repeated enum. Numbers without a name are ignored, like in etcd. */
-export function manyChoices<const Names extends readonly string[]>(id: number, names: Names) {
+export function enumList<const Names extends readonly string[]>(id: number, names: Names) {
   const numberField = repeated(id, intKind);
   const toNames = (list: readonly number[]) =>
     list.flatMap((index): Names[number][] => {

@@ -69,17 +69,17 @@ function syncDirectory(path: string): Promise<void> {
  * mkdir returns ENOENT although the parent exists, as in /proc.
  */
 async function makeDirectories(path: string): Promise<void> {
-  const make = () =>
+  const ensureDirectory = () =>
     mkdir(path).catch(async (error: unknown) => {
       const existingStats = codeOf(error) === 'ENOENT' ? undefined : await stat(path).catch(() => undefined);
       if (existingStats?.isDirectory() !== true) throw error;
     });
   try {
-    await make();
+    await ensureDirectory();
   } catch (error) {
     if (codeOf(error) !== 'ENOENT' || dirname(path) === path) throw error;
     await makeDirectories(dirname(path));
-    await make();
+    await ensureDirectory();
   }
 }
 

@@ -95,33 +95,33 @@ interface AcquireOptions {
 /** Takes the lock. Returns the name of its file. */
 async function acquireLock({ directory, folder, tempName, deadlineAtMs }: AcquireOptions): Promise<string> {
   for (;;) {
-    const latest = Math.max(0, ...(await lockNumbers(directory)));
+    const highestNumber = Math.max(0, ...(await listLockNumbers(directory)));
     const holder =
-      latest === 0 ? undefined : await queryHolder(`${shortPath(directory, folder)}/lock.${latest}`);
+      highestNumber === 0 ? undefined : await queryHolder(`${shortPath(directory, folder)}/lock.${highestNumber}`);
     if (holder !== undefined) {
       if (performance.now() >= deadlineAtMs)
         throw new DiskError('inUse', directory, `${directory} is in use by ${holder}`);
       await new Promise((resolve) => setTimeout(resolve, pollMs));
       continue;
     }
-    const name = `lock.${latest + 1}`;
+    const name = `lock.${highestNumber + 1}`;
     try {
       await link(`${directory}/${tempName}`, `${directory}/${name}`);
     } catch (error) {
       if (codeOf(error) === 'EEXIST') continue;
       throw error;
     }
-    const present = await lockNumbers(directory);
-    if (Math.max(...present) > latest + 1) {
+    const present = await listLockNumbers(directory);
+    if (Math.max(...present) > highestNumber + 1) {
       await rm(`${directory}/${name}`, { force: true });
       continue;
     }
-    for (const oldNumber of present) if (oldNumber <= latest) await rm(`${directory}/lock.${oldNumber}`, { force: true });
+    for (const oldNumber of present) if (oldNumber <= highestNumber) await rm(`${directory}/lock.${oldNumber}`, { force: true });
     return name;
   }
 }
 
-async function lockNumbers(directory: string): Promise<number[]> {
+async function listLockNumbers(directory: string): Promise<number[]> {
   return (await readdir(directory)).flatMap((name) => {
     const [, number] = lockNamePattern.exec(name) ?? [];
     return number === undefined ? [] : [Number(number)];

@@ -19,9 +19,9 @@ export interface HttpHandlers {
  * is invalid in a header) would crash a component.
  */
 export function serveHttpSafely(server: Server, { request, upgrade, onError }: HttpHandlers): void {
-  server.on('request', (incoming, response) => {
+  server.on('request', (incomingRequest, response) => {
     runGuarded(
-      () => request(incoming, response),
+      () => request(incomingRequest, response),
       (error) => {
         onError(error);
         refuseRequest(response);
@@ -32,12 +32,12 @@ export function serveHttpSafely(server: Server, { request, upgrade, onError }: H
   // A failed accept (no free file descriptor, for example) affects only that connection.
   server.on('error', onError);
   if (upgrade === undefined) return;
-  server.on('upgrade', (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
+  server.on('upgrade', (incomingRequest: IncomingMessage, socket: Duplex, head: Buffer) => {
     // An upgraded socket no longer belongs to the server, so nobody else would listen to its errors.
     socket.on('error', () => socket.destroy());
     const writtenBefore = bytesWritten(socket);
     runGuarded(
-      () => upgrade(incoming, socket, head),
+      () => upgrade(incomingRequest, socket, head),
       (error) => {
         onError(error);
         if (bytesWritten(socket) === writtenBefore) refuseUpgrade(socket, 400);

@@ -35,7 +35,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
     for (let tried = firstFreePort; tried <= portMax; tried += 1) {
       const port = nextPort;
       nextPort = nextPort === portMax ? firstFreePort : nextPort + 1;
-      if (!listeners.has(keyOf({ host, port }))) return port;
+      if (!listeners.has(addressKey({ host, port }))) return port;
     }
     throw new NetworkError('addressInUse', `every port of ${host} is in use`);
   };
@@ -43,7 +43,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
     listen: async (options): Promise<Listener> => {
       const { host } = options.address;
       const port = options.address.port === 0 ? findFreePort(host) : options.address.port;
-      const key = keyOf({ host, port });
+      const key = addressKey({ host, port });
       if (listeners.has(key)) throw new NetworkError('addressInUse', `${key} is in use`);
       const listener: OpenListener = { options, address: { host, port }, serverEnds: new Set() };
       listeners.set(key, listener);
@@ -58,12 +58,12 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
     connect: async ({ address, tls, messageBytesMax, signal }) => {
       await new Promise<void>((resolve) => timers.setImmediate(resolve));
       if (signal?.aborted === true) throw new NetworkError('aborted', 'given up');
-      const listener = listeners.get(keyOf(address));
+      const listener = listeners.get(addressKey(address));
       if (listener === undefined || connectionCount >= connectionsMax)
-        throw new NetworkError('refused', `nobody listens on ${keyOf(address)}`);
+        throw new NetworkError('refused', `nobody listens on ${addressKey(address)}`);
       const { options } = listener;
       if (options.tls.caPem !== tls.caPem)
-        throw new NetworkError('tls', `${keyOf(address)} trusts another CA than ${tls.identity.commonName}`);
+        throw new NetworkError('tls', `${addressKey(address)} trusts another CA than ${tls.identity.commonName}`);
       connectionCount += 1;
       const onClosed = (end: ConnectionEnd) => {
         connectionCount -= 1;
@@ -79,7 +79,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       const client = new ConnectionEnd(
         timers,
         options.tls.identity,
-        keyOf(address),
+        addressKey(address),
         messageBytesMax,
         () => {},
       );
@@ -92,13 +92,13 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
   };
 }
 
-function keyOf({ host, port }: Address): string {
+function addressKey({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 
 type Delivery =
-  | { readonly is: 'message'; readonly data: Uint8Array }
-  | { readonly is: 'close'; readonly code: number; readonly reason: string };
+  | { readonly type: 'message'; readonly data: Uint8Array }
+  | { readonly type: 'close'; readonly code: number; readonly reason: string };
 
 /** One end of a connection. `#inbox` holds messages from the other end that are not delivered yet. */
 class ConnectionEnd implements Connection {
@@ -111,7 +111,7 @@ class ConnectionEnd implements Connection {
   #handlers: ConnectionHandlers | undefined;
   #inbox: Delivery[] = [];
   #inboxBytes = 0;
-  #isDelivering = false;
+  #isDeliveryScheduled = false;
   /** Either side closed the connection: nothing more is sent. */
   #isClosed = false;
   #closeReported = false;
@@ -145,21 +145,21 @@ class ConnectionEnd implements Connection {
 
   send(parts: readonly Uint8Array[]): void {
     if (this.#isClosed) return;
-    this.otherEnd?.take({ is: 'message', data: new Uint8Array(Buffer.concat(parts)) });
+    this.otherEnd?.take({ type: 'message', data: new Uint8Array(Buffer.concat(parts)) });
   }
 
   close(code: number, reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.otherEnd?.take({ is: 'close', code, reason });
+    this.otherEnd?.take({ type: 'close', code, reason });
     // Drop messages that are still on their way to this end.
     this.#clearInbox();
-    this.take({ is: 'close', code, reason });
+    this.take({ type: 'close', code, reason });
   }
 
   take(delivery: Delivery): void {
     if (this.#closeReported) return;
-    if (delivery.is === 'message') {
+    if (delivery.type === 'message') {
       if (this.#isClosed) return;
       if (delivery.data.byteLength > this.#messageBytesMax) {
         this.close(1009, 'message too big');
@@ -182,17 +182,17 @@ class ConnectionEnd implements Connection {
   }
 
   #scheduleDelivery(): void {
-    if (this.#isDelivering) return;
-    this.#isDelivering = true;
+    if (this.#isDeliveryScheduled) return;
+    this.#isDeliveryScheduled = true;
     this.#timers.setImmediate(() => this.#deliver());
   }
 
   #deliver(): void {
-    this.#isDelivering = false;
+    this.#isDeliveryScheduled = false;
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const delivery of inbox) {
-      if (delivery.is === 'message') {
+      if (delivery.type === 'message') {
         if (this.#isClosed) continue;
         this.#inboxBytes -= delivery.data.byteLength;
         this.#handlers?.message(delivery.data);
@@ -203,7 +203,7 @@ class ConnectionEnd implements Connection {
         this.#handlers?.close(delivery.code, delivery.reason);
       }
     }
-    const hadMessages = inbox.some(({ is }) => is === 'message');
+    const hadMessages = inbox.some(({ type }) => type === 'message');
     if (this.#inbox.length === 0 && hadMessages && !this.#isClosed) this.otherEnd?.notifyDrained();
   }
 }

@@ -14,7 +14,7 @@ const systemPath = '/usr/local/bin:/usr/bin:/bin';
 /**
  * Runs a command with pipes, or in a terminal that the `script` utility provides (see terminal-command.ts).
  */
-export const startInteractive: Processes['interactive'] = async (options) => {
+export const startInteractive: Processes['spawnInteractive'] = async (options) => {
   const terminal = options.terminal === true;
   if (terminal && process.platform !== 'linux')
     throw new Error(`a terminal needs util-linux's script, which ${process.platform} does not have`);
@@ -37,7 +37,7 @@ export const startInteractive: Processes['interactive'] = async (options) => {
     });
     const pid = await waitForSpawn(child);
     const report = terminal ? readTerminalReport(child, exited) : Promise.resolve(undefined);
-    return interactive(pipes, pid, exited, report);
+    return createProcessHandle(pipes, pid, exited, report);
   } catch (error) {
     for (const stream of [pipes.stdin, pipes.stdout, pipes.stderr]) stream.destroy();
     throw error;
@@ -46,7 +46,7 @@ export const startInteractive: Processes['interactive'] = async (options) => {
   }
 };
 
-function interactive(
+function createProcessHandle(
   { stdin, stdout, stderr }: ChildPipes,
   pid: number,
   exited: Promise<ExitStatus>,
@@ -64,8 +64,8 @@ function interactive(
   return {
     pid,
     exited,
-    stdout: output(stdout),
-    stderr: output(stderr),
+    stdout: readOutput(stdout),
+    stderr: readOutput(stderr),
     write: (data) =>
       new Promise((resolve) => {
         if (stdin.destroyed || stdin.writableEnded) resolve();
@@ -90,7 +90,7 @@ function waitForSpawn(child: NodeChild): Promise<number> {
   });
 }
 
-async function* output(stream: Readable): AsyncGenerator<Uint8Array> {
+async function* readOutput(stream: Readable): AsyncGenerator<Uint8Array> {
   try {
     for await (const chunk of stream) yield chunk;
   } catch (error) {

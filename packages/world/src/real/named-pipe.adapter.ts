@@ -4,10 +4,10 @@ import { codeOf } from '../helpers.js';
 
 /** Writes a short text to a named pipe without waiting. Returns whether the pipe exists and has a reader. */
 export async function writeToPipe(path: string, text: string): Promise<boolean> {
-  const pipe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK).catch(ignoring('ENXIO', 'ENOENT'));
+  const pipe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK).catch(ignoreErrorCodes('ENXIO', 'ENOENT'));
   try {
     // The reader may have exited just now, or may be stopped with a full pipe.
-    await pipe?.write(text).catch(ignoring('EPIPE', 'EAGAIN'));
+    await pipe?.write(text).catch(ignoreErrorCodes('EPIPE', 'EAGAIN'));
   } finally {
     await pipe?.close();
   }
@@ -15,7 +15,7 @@ export async function writeToPipe(path: string, text: string): Promise<boolean> 
 }
 
 /** Returns a catch handler that ignores system errors with the given codes and rethrows all other errors. */
-export function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
+export function ignoreErrorCodes(...codes: readonly string[]): (error: unknown) => undefined {
   return (error) => {
     if (!codes.includes(codeOf(error))) throw error;
   };

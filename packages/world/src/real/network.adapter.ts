@@ -35,7 +35,7 @@ export function identityOf(certificatePem: string): Identity {
   return subjectOf(new X509Certificate(certificatePem));
 }
 
-function identityFrom(subject: NodeJS.Dict<string | string[]>): Identity {
+function identityFromSubject(subject: NodeJS.Dict<string | string[]>): Identity {
   const valuesOf = (name: string): string[] => {
     const value = subject[name];
     return value === undefined ? [] : Array.isArray(value) ? value : [value];
@@ -104,7 +104,7 @@ function subjectOf(certificate: X509Certificate | undefined): Identity {
   const subject = certificate?.subject ?? '';
   // Escaped characters and multi-valued parts (`CN=a + O=b`) are rare; Node.js parses those.
   if (certificate !== undefined && (subject.includes('\\') || subject.includes(' + ')))
-    return identityFrom(certificate.toLegacyObject().subject);
+    return identityFromSubject(certificate.toLegacyObject().subject);
   const lines = subject.split('\n');
   const valuesOf = (name: string) =>
     lines.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
@@ -127,7 +127,7 @@ const networkErrorCodes: Readonly<Record<string, NetworkErrorCode>> = {
 /** The wording of Go's TLS library, so that users can search for the same error as in Kubernetes. */
 const expiredText = 'tls: failed to verify certificate: x509: certificate has expired or is not yet valid';
 
-function networkError(error: unknown, action: string): NetworkError {
+function toNetworkError(error: unknown, action: string): NetworkError {
   const code = codeOf(error);
   const text = messageOf(error);
   const message = ['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'].includes(code) ? expiredText : text;
@@ -233,7 +233,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
     maxPayload: options.messageBytesMax,
     skipUTF8Validation: true,
     clientTracking: true,
-    handleProtocols: (offered) => (offered.has(subprotocol) ? subprotocol : false),
+    handleProtocols: (offeredProtocols) => (offeredProtocols.has(subprotocol) ? subprotocol : false),
   });
   serveHttpSafely(httpsServer, {
     request: (request, response) => {
@@ -258,7 +258,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
   });
   server.on('error', () => undefined); // The https server reports the same errors.
   await new Promise<void>((resolve, reject) => {
-    httpsServer.once('error', (error) => reject(networkError(error, `cannot listen on ${host}:${port}`)));
+    httpsServer.once('error', (error) => reject(toNetworkError(error, `cannot listen on ${host}:${port}`)));
     httpsServer.listen({ host, port, backlog: 511 }, resolve);
   });
   const boundAddress = httpsServer.address();
@@ -322,7 +322,7 @@ function openSocket(options: ConnectOptions): Promise<Socket> {
     const onTimeout = () => fail(new NetworkError('timeout', `cannot connect to ${host}:${port}: timed out`));
     signal?.addEventListener('abort', abort, { once: true });
     socket.once('timeout', onTimeout);
-    socket.on('error', (error) => fail(networkError(error, `cannot connect to ${host}:${port}`)));
+    socket.on('error', (error) => fail(toNetworkError(error, `cannot connect to ${host}:${port}`)));
     socket.once('connect', () => {
       signal?.removeEventListener('abort', abort);
       socket.off('timeout', onTimeout).setTimeout(0);
@@ -340,8 +340,8 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
     }
     const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     const sessionCache = sessionsOf(options.tls);
-    const latest = sessionCache.get(authority);
-    const resumable = latest !== undefined && Date.now() < latest.expiresAtMs ? latest : undefined;
+    const cachedSession = sessionCache.get(authority);
+    const resumable = cachedSession !== undefined && Date.now() < cachedSession.expiresAtMs ? cachedSession : undefined;
     let session: Buffer | undefined;
     const settings: ClientOptions = {
       createConnection: () => {
@@ -353,8 +353,8 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
           servername: isIP(host) === 0 ? host : '',
         });
         // The server offers sessions right after the handshake, before the WebSocket opens.
-        secure.on('session', (offered: Buffer) => {
-          session = offered;
+        secure.on('session', (offeredSession: Buffer) => {
+          session = offeredSession;
         });
         // Node.js sets the request's timeout only on sockets that it opens itself. ws clears it once
         // connected.
@@ -385,7 +385,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
       plain.destroy();
       sessionCache.delete(authority);
       const timeout = /timed out/i.test(error.message);
-      const failure = networkError(error, `cannot connect to ${host}:${port}`);
+      const failure = toNetworkError(error, `cannot connect to ${host}:${port}`);
       reject(timeout ? new NetworkError('timeout', failure.message, { cause: error }) : failure);
     });
     ws.once('open', () => {

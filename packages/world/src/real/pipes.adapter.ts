@@ -32,7 +32,7 @@ export interface ChildPipes {
  * `echo >/dev/stderr` and `psql </dev/stdin` would fail. The child's ends are blocking, as programs expect.
  */
 export function openPipes(): Promise<ChildPipes> {
-  return process.platform === 'linux' ? openAnonymousPipes('/bin/sh') : namedPipes();
+  return process.platform === 'linux' ? openAnonymousPipes('/bin/sh') : openNamedPipes();
 }
 
 /** Node.js cannot call pipe(2), so a shell does. `shellPath` is any POSIX shell. Needs /proc. */
@@ -70,7 +70,7 @@ export async function openAnonymousPipes(shellPath: string): Promise<ChildPipes>
  * Creates the pipes as FIFOs, for systems without /proc. Unlike with anonymous pipes, a program that opens
  * such a pipe by its name waits for the other end, forever if the input has already ended.
  */
-async function namedPipes(): Promise<ChildPipes> {
+async function openNamedPipes(): Promise<ChildPipes> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-pipes-'));
   const paths = ['0', '1', '2'].map((name) => join(folder, name));
   const heldDescriptors: number[] = [];
@@ -86,32 +86,32 @@ async function namedPipes(): Promise<ChildPipes> {
   }
 }
 
-function openPipeEnds([input = '', output = '', stderrPath = '']: readonly string[]): ChildPipes {
-  const opened: number[] = [];
+function openPipeEnds([stdinPath = '', stdoutPath = '', stderrPath = '']: readonly string[]): ChildPipes {
+  const openedDescriptors: number[] = [];
   const openTracked = (path: string, flags: number): number => {
     const descriptor = openSync(path, flags);
-    opened.push(descriptor);
+    openedDescriptors.push(descriptor);
     return descriptor;
   };
   try {
     const descriptors: [number, number, number] = [
-      openTracked(input, O_RDONLY),
-      openTracked(output, O_WRONLY),
+      openTracked(stdinPath, O_RDONLY),
+      openTracked(stdoutPath, O_WRONLY),
       openTracked(stderrPath, O_WRONLY),
     ];
     const reader = (path: string) =>
       new Socket({ fd: openTracked(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
     return {
       descriptors,
-      stdin: new Socket({ fd: openTracked(input, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
-      stdout: reader(output),
+      stdin: new Socket({ fd: openTracked(stdinPath, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
+      stdout: reader(stdoutPath),
       stderr: reader(stderrPath),
       closeDescriptors: () => {
         for (const descriptor of descriptors) closeSync(descriptor);
       },
     };
   } catch (error) {
-    for (const descriptor of opened) closeSync(descriptor);
+    for (const descriptor of openedDescriptors) closeSync(descriptor);
     throw error;
   }
 }

@@ -35,9 +35,9 @@ function waitForExit(child: NodeChild): Promise<ExitStatus> {
 }
 
 async function spawnChild(options: SpawnOptions): Promise<ChildProcess> {
-  const output = options.outputPath === undefined ? undefined : openSync(options.outputPath, 'a', 0o600);
+  const outputFd = options.outputPath === undefined ? undefined : openSync(options.outputPath, 'a', 0o600);
   try {
-    const sink = output ?? 'ignore';
+    const sink = outputFd ?? 'ignore';
     const child = spawn(options.command, options.args, {
       env: options.env,
       cwd: options.workingDirectory,
@@ -54,20 +54,20 @@ async function spawnChild(options: SpawnOptions): Promise<ChildProcess> {
     const pid = await waitForSpawn(child);
     return { pid, exited, kill: (signal) => void sendSignal(pid, signal, options.detached === true) };
   } finally {
-    if (output !== undefined) closeSync(output);
+    if (outputFd !== undefined) closeSync(outputFd);
   }
 }
 
 /**
  * Passes the text that a child writes to file descriptor 3 to the callback, until the callback returns true.
  */
-function readNotices(pipe: NodeChild['stdio'][3], notice: (text: string) => boolean): void {
+function readNotices(pipe: NodeChild['stdio'][3], onNotice: (text: string) => boolean): void {
   if (!(pipe instanceof Socket)) return;
   // Waiting for a notice does not keep this process running.
   pipe.unref();
   pipe.on('error', () => undefined);
   pipe.on('data', (data: Buffer) => {
-    if (notice(data.toString())) pipe.destroy();
+    if (onNotice(data.toString())) pipe.destroy();
   });
 }
 
@@ -121,7 +121,7 @@ function readBootId(): Promise<string> {
 /**
  * Reads the state letter and the start time (field 22 of /proc/PID/stat, in ticks since boot). See proc(5).
  */
-async function linuxStat(pid: number): Promise<{ state: string; startToken: string } | undefined> {
+async function readProcStat(pid: number): Promise<{ state: string; startToken: string } | undefined> {
   try {
     const text = await readFile(`/proc/${pid}/stat`, 'utf8');
     // The command name (in parentheses) may contain spaces, so fields are counted after the last parenthesis.
@@ -132,7 +132,7 @@ async function linuxStat(pid: number): Promise<{ state: string; startToken: stri
   }
 }
 
-async function isOfThisBoot({ startToken }: ProcessReference): Promise<boolean> {
+async function isFromCurrentBoot({ startToken }: ProcessReference): Promise<boolean> {
   return process.platform !== 'linux' || startToken.startsWith(`${await readBootId()}/`);
 }
 
@@ -149,7 +149,7 @@ async function psStat(pid: number): Promise<{ state: string; startToken: string 
   return exitCode === 0 && state !== '' ? { state: state.charAt(0), startToken: startTimeParts.join(' ') } : undefined;
 }
 
-const statOf = process.platform === 'linux' ? linuxStat : psStat;
+const statOf = process.platform === 'linux' ? readProcStat : psStat;
 
 async function isAlive(reference: ProcessReference): Promise<boolean> {
   const stat = await statOf(reference.pid);
@@ -162,7 +162,7 @@ async function isAlive(reference: ProcessReference): Promise<boolean> {
 export const realProcesses: Processes = {
   spawn: spawnChild,
   run: runToCompletion,
-  interactive: startInteractive,
+  spawnInteractive: startInteractive,
   reference: async (pid) => {
     const stat = await statOf(pid);
     return stat === undefined ? undefined : { pid, startToken: stat.startToken };
@@ -175,7 +175,7 @@ export const realProcesses: Processes = {
     const stat = await statOf(reference.pid);
     if (stat !== undefined && stat.startToken !== reference.startToken) return false;
     // After a reboot the same id may belong to another group.
-    if (stat === undefined && !(await isOfThisBoot(reference))) return false;
+    if (stat === undefined && !(await isFromCurrentBoot(reference))) return false;
     return sendSignal(reference.pid, signal, toGroup);
   },
 };

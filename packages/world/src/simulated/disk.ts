@@ -114,12 +114,12 @@ export class SimulatedDisk {
   view(): Disk {
     return {
       open: (path, options) =>
-        this.#io(async () => this.#open(path, options?.create === true, options?.truncate === true)),
-      readFile: (path) => this.#io(async () => this.#requireFile(path).content.slice()),
+        this.#withLatency(async () => this.#open(path, options?.create === true, options?.truncate === true)),
+      readFile: (path) => this.#withLatency(async () => this.#requireFile(path).content.slice()),
       fileSize: (path) =>
-        this.#io(async () => (this.#folders.has(path) ? undefined : this.#requireFile(path).content.length)),
+        this.#withLatency(async () => (this.#folders.has(path) ? undefined : this.#requireFile(path).content.length)),
       writeFileAtomic: (path, data) =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           this.#requireWritable(path);
           if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
           this.#requireWritable(path);
@@ -129,12 +129,12 @@ export class SimulatedDisk {
           this.#filesByPath.set(path, file);
           this.#durableFilesByPath.set(path, file);
         }),
-      list: (path) => this.#io(async () => this.#list(path)),
+      list: (path) => this.#withLatency(async () => this.#list(path)),
       exists: (path) =>
-        this.#io(async () => this.#filesByPath.has(path) || this.#folders.has(path) || this.#list(path).length > 0),
-      makeDirectory: (path) => this.#io(async () => void this.#folders.add(path)),
+        this.#withLatency(async () => this.#filesByPath.has(path) || this.#folders.has(path) || this.#list(path).length > 0),
+      makeDirectory: (path) => this.#withLatency(async () => void this.#folders.add(path)),
       rename: (from, to) =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           const file = this.#requireFile(from);
           if (from === to) return;
           this.#applyNameChange([
@@ -143,19 +143,19 @@ export class SimulatedDisk {
           ]);
         }),
       remove: (path) =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           for (const name of [...this.#filesByPath.keys()])
             if (name === path || name.startsWith(`${path}/`)) this.#applyNameChange([{ path: name, file: undefined }]);
           for (const folder of this.#folders)
             if (folder === path || folder.startsWith(`${path}/`)) this.#folders.delete(folder);
         }),
       syncDirectory: (path) =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           this.#requireWritable(path);
           if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
           this.#requireWritable(path);
-          const inside = (name: string) => name.startsWith(`${path}/`);
-          const touches = (change: NameChange) => change.some(({ path: name }) => inside(name));
+          const isInFolder = (name: string) => name.startsWith(`${path}/`);
+          const touches = (change: NameChange) => change.some(({ path: name }) => isInFolder(name));
           for (const change of this.#nameChanges.filter(touches)) this.#makeDurable(change);
           this.#nameChanges = this.#nameChanges.filter((change) => !touches(change));
         }),
@@ -173,7 +173,7 @@ export class SimulatedDisk {
     };
   }
 
-  async #io<T>(work: () => Promise<T>): Promise<T> {
+  async #withLatency<T>(work: () => Promise<T>): Promise<T> {
     if (!this.isInstant) await this.#kernel.delay(0.02 + this.#kernel.random.next() * 0.1);
     return work();
   }
@@ -232,17 +232,17 @@ export class SimulatedDisk {
     }
     return {
       path,
-      size: () => this.#io(async () => file.content.byteLength),
-      read: (position, length) => this.#io(async () => file.content.slice(position, position + length)),
+      size: () => this.#withLatency(async () => file.content.byteLength),
+      read: (position, length) => this.#withLatency(async () => file.content.slice(position, position + length)),
       write: (position, parts) =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           this.#requireWritable(path);
           const data = new Uint8Array(Buffer.concat(parts));
           file.content = overlay(file.content, position, data);
           file.dirty.push({ position, data });
         }),
       truncate: (size) =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           this.#requireWritable(path);
           file.content = resized(file.content, size);
           file.synced = file.synced.slice(0, size);
@@ -253,7 +253,7 @@ export class SimulatedDisk {
           }));
         }),
       sync: () =>
-        this.#io(async () => {
+        this.#withLatency(async () => {
           const upTo = file.dirty.length;
           const content = file.content;
           if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
@@ -263,8 +263,8 @@ export class SimulatedDisk {
             .slice(0, upTo)
             .reduce((merged, write) => overlay(merged, write.position, write.data), file.synced);
           // truncate() may have made the file longer than its last write.
-          const lengthened = file.dirty.length === upTo && written.byteLength !== content.byteLength;
-          file.synced = lengthened ? content.slice() : written;
+          const wasResized = file.dirty.length === upTo && written.byteLength !== content.byteLength;
+          file.synced = wasResized ? content.slice() : written;
           file.dirty = file.dirty.slice(upTo);
         }),
       close: () => Promise.resolve(),

@@ -256,8 +256,8 @@ class ConnectionEnd implements Connection {
     if (faults.blocked === true || random.next() < (faults.lossRate ?? 0)) return;
     const copyCount = random.next() < (faults.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copyCount; copy += 1) {
-      const late = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderMs : 0;
-      this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + late, true);
+      const extraDelayMs = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderMs : 0;
+      this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + extraDelayMs, true);
     }
   }
 
@@ -269,8 +269,8 @@ class ConnectionEnd implements Connection {
       return;
     }
     const { nowMs } = this.#kernel;
-    const lost = this.#random.next() < (this.#network.faults(this.host, this.#otherHost).lossRate ?? 0);
-    const delayMs = this.#network.delayMs(this.host, this.#otherHost) + (lost ? reorderMs : 0);
+    const isLost = this.#random.next() < (this.#network.faults(this.host, this.#otherHost).lossRate ?? 0);
+    const delayMs = this.#network.delayMs(this.host, this.#otherHost) + (isLost ? reorderMs : 0);
     this.#lastArrivalAtMs = Math.max(this.#lastArrivalAtMs, nowMs + delayMs);
     this.#deliver(data, this.#lastArrivalAtMs - nowMs, false);
   }

@@ -60,9 +60,9 @@ export class SimulatedProcesses {
           timedOut,
         };
       },
-      interactive: async (options) => {
+      spawnInteractive: async (options) => {
         await this.#kernel.delay(1);
-        return this.#interactive(this.#requireBehaviour(options.command));
+        return this.#spawnInteractive(this.#requireBehaviour(options.command));
       },
       reference: async (pid) => this.#processesByPid.get(pid)?.reference,
       isAlive: async (reference) =>
@@ -93,13 +93,13 @@ export class SimulatedProcesses {
     return { pid, exited, kill: (signal) => void this.#signal(reference, signal) };
   }
 
-  #interactive(behaviour: Behaviour): InteractiveProcess {
+  #spawnInteractive(behaviour: Behaviour): InteractiveProcess {
     const { exitCode, stdout = '', echoes = false, runMs = 1 } = behaviour;
     const child = this.#spawn(echoes ? { exitCode } : { exitCode, runMs });
-    const output = new Output();
+    const output = new OutputBuffer();
     if (stdout !== '') output.push(new TextEncoder().encode(stdout));
     void child.exited.then(() => output.end());
-    const emptyOutput = new Output();
+    const emptyOutput = new OutputBuffer();
     emptyOutput.end();
     return {
       ...child,
@@ -125,7 +125,7 @@ export class SimulatedProcesses {
 }
 
 /** Output of a simulated command. It is unbounded; tests keep it small. */
-class Output implements AsyncIterable<Uint8Array> {
+class OutputBuffer implements AsyncIterable<Uint8Array> {
   readonly #chunks: Uint8Array[] = [];
   #hasEnded = false;
   #wake: () => void = () => {};

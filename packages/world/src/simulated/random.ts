@@ -1,6 +1,6 @@
 import type { Random } from '../world.js';
 
-const letters = 'useandom26T198340PX75pxJACKVERYMINDBUSHWOLFGQZbfghjklqvwyzrict';
+const idAlphabet = 'useandom26T198340PX75pxJACKVERYMINDBUSHWOLFGQZbfghjklqvwyzrict';
 
 /**
  * The deterministic random number generator of simulations. It uses sfc32 (from Chris Doty-Humphrey's
@@ -26,13 +26,13 @@ export class SeededRandom implements Random {
   }
 
   #nextUint32(): number {
-    const mixed = (this.#a + this.#b + this.#counter) >>> 0;
+    const output = (this.#a + this.#b + this.#counter) >>> 0;
     this.#counter = (this.#counter + 1) >>> 0;
     this.#a = this.#b ^ (this.#b >>> 9);
     this.#b = (this.#c + (this.#c << 3)) >>> 0;
     this.#c = ((this.#c << 21) | (this.#c >>> 11)) >>> 0;
-    this.#c = (this.#c + mixed) >>> 0;
-    return mixed;
+    this.#c = (this.#c + output) >>> 0;
+    return output;
   }
 
   next(): number {
@@ -57,6 +57,6 @@ export class SeededRandom implements Random {
   }
 
   id(size = 21): string {
-    return Array.from({ length: size }, () => letters[this.int(letters.length)] ?? 'x').join('');
+    return Array.from({ length: size }, () => idAlphabet[this.int(idAlphabet.length)] ?? 'x').join('');
   }
 }

@@ -52,7 +52,7 @@ export class Simulation {
     this.startMs = options.startMs ?? startMsDefault;
     this.random = new SeededRandom(options.seed, 'schedule');
     this.network = new SimulatedNetwork(
-      this.#kernelFor(undefined, new SeededRandom(options.seed, 'network')),
+      this.#createKernel(undefined, new SeededRandom(options.seed, 'network')),
       options.independentLinks === true ? randomPerLink(options.seed) : undefined,
     );
   }
@@ -186,7 +186,7 @@ export class Simulation {
     const existingHost = this.#hosts.get(name);
     if (existingHost !== undefined) return existingHost;
     const random = new SeededRandom(this.#seed, name);
-    const kernel = this.#kernelFor(name, new SeededRandom(this.#seed, `disk of ${name}`));
+    const kernel = this.#createKernel(name, new SeededRandom(this.#seed, `disk of ${name}`));
     const host: Host = {
       name,
       random,
@@ -212,7 +212,7 @@ export class Simulation {
     return event;
   }
 
-  #kernelFor(hostName: string | undefined, random: Random): Kernel {
+  #createKernel(hostName: string | undefined, random: Random): Kernel {
     const scheduleOn = (name: string, delayMs: number, run: () => void, data?: Uint8Array) => {
       const host = this.#ensureHost(name);
       this.#scheduleOn(host, host.incarnation, delayMs, () => {
@@ -270,7 +270,7 @@ function drainMicrotasks(): Promise<void> {
 }
 
 function createTimers(schedule: (delayMs: number, run: () => void) => SimEvent): Timers {
-  const once = (delayMs: number, callback: () => void): Timer => {
+  const scheduleOnce = (delayMs: number, callback: () => void): Timer => {
     const event = schedule(delayMs, callback);
     return {
       cancel: () => {
@@ -279,8 +279,8 @@ function createTimers(schedule: (delayMs: number, run: () => void) => SimEvent):
     };
   };
   return {
-    setTimeout: (callback, delayMs) => once(delayMs, callback),
-    setImmediate: (callback) => once(0, callback),
+    setTimeout: (callback, delayMs) => scheduleOnce(delayMs, callback),
+    setImmediate: (callback) => scheduleOnce(0, callback),
     setInterval: (callback, periodMs) => {
       let event: SimEvent | undefined;
       let isCancelled = false;
@@ -304,7 +304,7 @@ function createTimers(schedule: (delayMs: number, run: () => void) => SimEvent):
           timer.cancel();
           reject(signal?.reason);
         };
-        const timer = once(delayMs, () => {
+        const timer = scheduleOnce(delayMs, () => {
           signal?.removeEventListener('abort', onAbort);
           resolve();
         });

@@ -14,13 +14,13 @@ import { mutatingWebhookKind } from './kinds.js';
 import { type Phase, phasesOf } from './phases.js';
 import { admissionPlugins } from './plugins/index.js';
 
-type Method = 'admit' | 'validate' | 'connect';
+type PluginMethod = 'admit' | 'validate' | 'connect';
 
 /** Runs the admission plugins in the order of plugins/index.ts. */
 export class Admission {
   readonly #storage: Storage;
   readonly #observer: AdmissionObserver;
-  readonly #phases: Readonly<Record<Method, (attributes: ReviewedAttributes) => Phase>>;
+  readonly #phases: Readonly<Record<PluginMethod, (attributes: ReviewedAttributes) => Phase>>;
   /** The plugins that add to a write's transaction. */
   readonly #reserving: readonly AdmissionPlugin[];
   readonly #mutex = new KeyedMutex();
@@ -78,7 +78,7 @@ export class Admission {
 
   /** Returns whether a plugin requested that all plugins run again. */
   async #runPhase(
-    method: Method,
+    method: PluginMethod,
     attributes: ReviewedAttributes,
     callPlugin: (plugin: AdmissionPlugin) => AdmitResult | undefined | Promise<AdmitResult>,
   ): Promise<boolean> {
@@ -87,13 +87,13 @@ export class Admission {
     const { kind, bodyKind, scope } = attributes;
     // A subresource request such as an Eviction is admitted in two parts. Webhooks and policies see the
     // request itself, and the other plugins later see the write that it causes.
-    const isRequest = bodyKind !== undefined;
-    const runsAll = method === 'connect' || (!isRequest && scope.isReviewed !== true);
+    const isSubresourceRequest = bodyKind !== undefined;
+    const runsAll = method === 'connect' || (!isSubresourceRequest && scope.skipsWebhooks !== true);
     let shouldReinvoke = false;
     const startedMs = clock.monotonicMs();
     let sinceMs = startedMs;
     for (const step of phase.steps) {
-      if (!runsAll && step.seesRequests !== isRequest) continue;
+      if (!runsAll && step.seesRequests !== isSubresourceRequest) continue;
       if (this.#isUnconfigured(step.configuredBy, kind)) {
         step.accepted(0);
         continue;

@@ -85,7 +85,7 @@ export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeW
       return;
     case 'resource.k8s.io/ResourceSlice': {
       const slice = operation === 'CREATE' ? object : (write.old ?? object);
-      if (nodeOf(slice) !== nodeName)
+      if (sliceNodeName(slice) !== nodeName)
         throw refuse(
           operation === 'CREATE'
             ? 'can only create ResourceSlice with the same NodeName as the requesting node'
@@ -99,7 +99,7 @@ export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeW
 
 type Refuse = (why: string) => ApiError;
 
-function nodeOf(slice: KubeObject): unknown {
+function sliceNodeName(slice: KubeObject): unknown {
   return typeof slice.spec === 'object' && slice.spec !== null ? propertiesOf(slice.spec).nodeName : '';
 }
 
@@ -209,8 +209,8 @@ function restrictOwnNode(nodeName: string, write: NodeWrite, refuse: Refuse): vo
     throw refuse(`node "${nodeName}" is not allowed to modify taints`);
   const forbidden = forbiddenLabels(labels, old.metadata.labels);
   if (forbidden.length > 0) throw refuse(`is not allowed to modify labels: ${forbidden.join(', ')}`);
-  const owners = (version: Node) => version.metadata.ownerReferences ?? [];
-  if (!deepEqual(owners(newNode), owners(old)))
+  const ownersOf = (version: Node) => version.metadata.ownerReferences ?? [];
+  if (!deepEqual(ownersOf(newNode), ownersOf(old)))
     throw refuse(`node "${nodeName}" is not allowed to modify ownerReferences`);
 }
 
@@ -233,7 +233,7 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
   if (write.operation !== 'UPDATE') throw refuse('may only update PVC status');
   const protectedFields = (claim: KubeObject) => {
     const { metadata, status, ...rest } = claim as PersistentVolumeClaim;
-    const { managedFields: _managed, resourceVersion: _version, ...identity } = metadata;
+    const { managedFields: _managed, resourceVersion: _version, ...protectedMetadata } = metadata;
     const {
       capacity: _capacity,
       conditions: _conditions,
@@ -241,7 +241,7 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
       allocatedResourceStatuses: _statuses,
       ...protectedStatus
     } = status ?? {};
-    return { ...rest, metadata: identity, status: protectedStatus };
+    return { ...rest, metadata: protectedMetadata, status: protectedStatus };
   };
   if (!deepEqual(protectedFields(write.object), protectedFields(write.old ?? write.object)))
     throw refuse(

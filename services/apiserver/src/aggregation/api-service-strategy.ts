@@ -1,6 +1,6 @@
 import type { APIService } from '@kubelab/api';
 import type { Strategy } from '../objects/strategy.js';
-import { local, withAvailability } from './availability.js';
+import { availableLocally, withAvailability } from './availability.js';
 
 /** Marks an APIService without a Service as available when it is created, which saves a status update. */
 export const apiServiceStrategy: Strategy = {
@@ -9,7 +9,7 @@ export const apiServiceStrategy: Strategy = {
     if (spec?.service !== undefined) return;
     const conditions = withAvailability(
       object as APIService,
-      local,
+      availableLocally,
       Date.parse(metadata.creationTimestamp ?? ''),
     );
     Reflect.set(object, 'status', { conditions });

@@ -34,7 +34,7 @@ import {
   checkService,
   defaultPort,
   isAvailable,
-  local,
+  availableLocally,
   passed,
   withAvailability,
 } from './availability.js';
@@ -42,7 +42,7 @@ import { Extension } from './extension.js';
 import { withExtensions } from './extension-documents.js';
 import { type DialedEndpoint, ExtensionServer } from './extension-server.adapter.js';
 import { mergeAuthenticationData } from './front-proxy.js';
-import { automanagedLabel, customPriority, isBuiltIn, localServices, apiServiceName } from './local-services.js';
+import { automanagedLabel, customPriority, isBuiltIn, buildLocalApiServices, apiServiceName } from './local-services.js';
 
 /** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
 const recheckMs = 30_000;
@@ -167,15 +167,15 @@ export class ApiServices {
         b.versionPriority - a.versionPriority ||
         compareVersions(a.version, b.version),
     );
-    const local = served.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
+    const localVersions = served.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
     const isBuiltInVersion = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
-    const isPreferred = (groupVersion: (typeof remote)[number]) =>
+    const outranksCrds = (groupVersion: (typeof remote)[number]) =>
       groupVersion.groupPriorityMinimum > customPriority.group;
     return [
-      ...local.filter(isBuiltInVersion),
-      ...remote.filter(isPreferred),
-      ...local.filter((groupVersion) => !isBuiltInVersion(groupVersion)),
-      ...remote.filter((groupVersion) => !isPreferred(groupVersion)),
+      ...localVersions.filter(isBuiltInVersion),
+      ...remote.filter(outranksCrds),
+      ...localVersions.filter((groupVersion) => !isBuiltInVersion(groupVersion)),
+      ...remote.filter((groupVersion) => !outranksCrds(groupVersion)),
     ];
   }
 
@@ -209,7 +209,7 @@ export class ApiServices {
       }
       const isRemote = apiService.spec?.service !== undefined && !isBuiltIn(name);
       if (isRemote) this.#extensions.set(name, new Extension(apiService, this.#server(apiService)));
-      if (isRemote || (apiService.status?.conditions ?? []).every(({ reason }) => reason !== local.reason))
+      if (isRemote || (apiService.status?.conditions ?? []).every(({ reason }) => reason !== availableLocally.reason))
         this.#queue.add(name);
     }
     if (this.#synced) this.#queue.addAfter(registerKey, registerDelayMs);
@@ -267,7 +267,7 @@ export class ApiServices {
     const extension = this.#extensions.get(key);
     if (extension !== undefined) return this.#checkAvailability(key, extension);
     const localApiService = this.#getCached<APIService>(apiServiceKind, '', key);
-    if (localApiService !== undefined) await this.#updateAvailability(localApiService, local);
+    if (localApiService !== undefined) await this.#updateAvailability(localApiService, availableLocally);
     return undefined;
   }
 
@@ -321,10 +321,10 @@ export class ApiServices {
     const { apiObjects, clientCaPem, frontProxy, context } = this.#dependencies;
     const { world } = context;
     const { kind, namespace, name } = trustRef;
-    const local = { clientCaPem, frontProxy };
+    const localCredentials = { clientCaPem, frontProxy };
     const existingConfigMap = await apiObjects.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
-      mergeAuthenticationData((object as ConfigMap | undefined)?.data ?? {}, local, world.clock.nowMs());
+      mergeAuthenticationData((object as ConfigMap | undefined)?.data ?? {}, localCredentials, world.clock.nowMs());
     if (existingConfigMap === undefined) {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: dataOf(undefined) };
       await apiObjects.create(serverScope(world), kind, namespace, object);
@@ -344,30 +344,30 @@ export class ApiServices {
     const cache = apiObjects.storage.cache(apiServiceKind);
     await cache.waitFor(0);
     const registeredNames = new Set(cache.all().map(({ object }) => object.metadata.name));
-    const missingApiServices = localServices(custom.groupVersions()).filter(({ metadata }) => !registeredNames.has(metadata.name));
+    const missingApiServices = buildLocalApiServices(custom.groupVersions()).filter(({ metadata }) => !registeredNames.has(metadata.name));
     const creations = missingApiServices.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
     for (const outcome of await Promise.allSettled(creations))
-      if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
+      if (outcome.status === 'rejected' && !hasReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
     const isAutoManaged = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';
-    const obsolete = () => {
+    const findObsolete = () => {
       const servedNames = new Set(custom.groupVersions().map(apiServiceName));
       return cache.all().filter(({ object }) => isAutoManaged(object) && !servedNames.has(object.metadata.name));
     };
-    if (obsolete().length === 0) return undefined;
+    if (findObsolete().length === 0) return undefined;
     // Catches up before deleting: another apiserver may have registered a CRD that this one has not
     // seen yet.
     await apiObjects.storage.consistentCache(crdKind);
-    for (const { object } of obsolete()) {
+    for (const { object } of findObsolete()) {
       const ref = { kind: apiServiceKind, namespace: '', name: object.metadata.name };
       await apiObjects.delete(scope, ref, {}).catch((error: unknown) => {
-        if (!isReason(error, 'NotFound')) throw error;
+        if (!hasReason(error, 'NotFound')) throw error;
       });
     }
     return undefined;
   }
 }
 
-function isReason(error: unknown, reason: string): boolean {
+function hasReason(error: unknown, reason: string): boolean {
   return error instanceof ApiError && error.reason === reason;
 }
 

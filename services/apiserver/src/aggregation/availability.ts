@@ -14,7 +14,7 @@ export interface Availability {
 }
 
 /** An APIService without a Service is served by this server. */
-export const local: Availability = {
+export const availableLocally: Availability = {
   status: 'True',
   reason: 'Local',
   message: 'Local APIServices are always available',
@@ -67,5 +67,5 @@ export function withAvailability(
 }
 
 export function isAvailable({ status }: APIService): boolean {
-  return (status?.conditions ?? []).some(({ type, status: is }) => type === 'Available' && is === 'True');
+  return (status?.conditions ?? []).some(({ type, status: conditionStatus }) => type === 'Available' && conditionStatus === 'True');
 }

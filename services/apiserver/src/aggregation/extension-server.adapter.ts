@@ -84,18 +84,18 @@ export class ExtensionServer {
       } catch (error) {
         // The server may have closed an idle connection just as it was reused.
         const { reusedSocket } = attempt.request;
-        const isRepeatable = request.method === 'GET' || request.method === 'HEAD';
-        if (!reusedSocket || !isRepeatable || request.signal.aborted)
+        const isIdempotent = request.method === 'GET' || request.method === 'HEAD';
+        if (!reusedSocket || !isIdempotent || request.signal.aborted)
           throw new Error(networkErrorText(error), { cause: error });
       }
     }
   }
 
   #startRequest({ method, path, headers, body, signal, upgrade }: ExtensionRequest) {
-    const length = body instanceof Uint8Array && body.length > 0 ? { 'content-length': body.length } : {};
+    const lengthHeader = body instanceof Uint8Array && body.length > 0 ? { 'content-length': body.length } : {};
     const upgrades = upgrade === undefined ? {} : { connection: 'Upgrade', upgrade };
     const sent = Object.fromEntries(
-      Object.entries({ host: this.#options.serverName, ...headers, ...length, ...upgrades }).map(
+      Object.entries({ host: this.#options.serverName, ...headers, ...lengthHeader, ...upgrades }).map(
         ([name, value]) => [name, typeof value === 'object' ? [...value] : value],
       ),
     );

@@ -37,8 +37,8 @@ const extraPrefix = 'X-Remote-Extra-';
  * mistake the user for another user.
  */
 export function hasHeaderSafeNames({ name, uid = '', groups, extra = {} }: UserInfo): boolean {
-  const optional = [uid, ...Object.values(extra).flat()].filter((text) => text !== '');
-  return [name, ...groups, ...optional].every(survivesHeader);
+  const optionalValues = [uid, ...Object.values(extra).flat()].filter((text) => text !== '');
+  return [name, ...groups, ...optionalValues].every(survivesHeader);
 }
 
 /**
@@ -76,10 +76,10 @@ type ConfigMapData = Readonly<Record<string, string>>;
  */
 export function mergeAuthenticationData(
   existingData: ConfigMapData,
-  local: { readonly clientCaPem: string; readonly frontProxy: TlsMaterial },
+  localCredentials: { readonly clientCaPem: string; readonly frontProxy: TlsMaterial },
   nowMs: number,
 ): ConfigMapData {
-  const { frontProxy, clientCaPem } = local;
+  const { frontProxy, clientCaPem } = localCredentials;
   const mergeList = (key: string, value: string) =>
     JSON.stringify([...new Set([...parseJsonList(existingData[key]), value])]);
   const mergeCertificates = (key: string, pem: string) => {

@@ -53,7 +53,7 @@ export function isBuiltIn(name: string): boolean {
  * The APIServices of everything that this server serves itself. The apiregistration.k8s.io group itself has
  * no APIService.
  */
-export function localServices(served: readonly GroupVersion[]): APIService[] {
+export function buildLocalApiServices(served: readonly GroupVersion[]): APIService[] {
   return served
     .filter(({ group }) => group !== registrationGroup)
     .map(({ group, version }) => {

@@ -27,7 +27,7 @@ const isForwarded = (name: string) =>
  * authorized. It could treat %2F as a separator, keep empty segments, or resolve dot segments. A path
  * received over kubelab's wire protocol can also contain `?` or `#`.
  */
-const isAmbiguous = (path: string) => /[?#]|%2f|\/\/|\/(\.|%2e){1,2}(\/|$)/i.test(path);
+const isAmbiguousPath = (path: string) => /[?#]|%2f|\/\/|\/(\.|%2e){1,2}(\/|$)/i.test(path);
 
 /** The response of kube-aggregator if an APIService is not available. */
 export function unavailable(why = 'service unavailable'): ApiReply {
@@ -35,11 +35,11 @@ export function unavailable(why = 'service unavailable'): ApiReply {
 }
 
 /**
- * Passes an authorized request on to an extension server, with the user's identity in headers. `long` marks
+ * Passes an authorized request on to an extension server, with the user's identity in headers. `isLongRunning` marks
  * watches and other streams without an end.
  */
-export async function relay(server: ExtensionServer, call: ApiCall, long: boolean): Promise<ApiReply> {
-  if (isAmbiguous(call.path))
+export async function relay(server: ExtensionServer, call: ApiCall, isLongRunning: boolean): Promise<ApiReply> {
+  if (isAmbiguousPath(call.path))
     return textReply(400, 'the path contains an encoded slash, an empty part, a dot as a part, or a query\n');
   if (!hasHeaderSafeNames(call.user))
     return textReply(403, 'a name or group of the user has control characters, or spaces at its ends\n');
@@ -68,7 +68,7 @@ export async function relay(server: ExtensionServer, call: ApiCall, long: boolea
   const headers = Object.fromEntries(
     Object.entries(response.headers).filter(([name]) => !withheldHeaders.has(name)),
   );
-  if (long) return { code, headers, body };
+  if (isLongRunning) return { code, headers, body };
   const length = Number(response.headers['content-length'] ?? Number.POSITIVE_INFINITY);
   if (length <= bufferedBytesMax || call.method === 'HEAD')
     return { code, headers, body: await collectBody(body) };

@@ -101,26 +101,26 @@ export class RequestAudit {
    * Records the response before the client gets it. `call` has the impersonated user and the body. For a
    * long-running request, ResponseComplete is written when the stream ends.
    */
-  async recordResponse(call: ApiCall, reply: ApiReply, long: boolean): Promise<ApiReply> {
-    const outcome = this.#outcome(call, reply);
+  async recordResponse(call: ApiCall, reply: ApiReply, isLongRunning: boolean): Promise<ApiReply> {
+    const responseFields = this.#buildResponseFields(call, reply);
     const { body, upgrade } = reply;
     let isOpen = true;
     const recordCompletion = () => {
-      if (isOpen) void this.write('ResponseComplete', outcome);
+      if (isOpen) void this.write('ResponseComplete', responseFields);
       isOpen = false;
     };
-    if (long) await this.write('ResponseStarted', outcome);
+    if (isLongRunning) await this.write('ResponseStarted', responseFields);
     if (upgrade !== undefined) return { ...reply, upgrade: releaseOnClose(upgrade, recordCompletion) };
-    if (long && !(body instanceof Uint8Array) && !call.signal.aborted) {
+    if (isLongRunning && !(body instanceof Uint8Array) && !call.signal.aborted) {
       // Also complete on abort, because a client that disconnects may never read the body.
       call.signal.addEventListener('abort', recordCompletion, { once: true });
       return { ...reply, body: holdWhileReading(body, () => recordCompletion) };
     }
-    await this.write('ResponseComplete', outcome);
+    await this.write('ResponseComplete', responseFields);
     return reply;
   }
 
-  async write(stage: Stage, outcome: JsonObject = {}): Promise<void> {
+  async write(stage: Stage, responseFields: JsonObject = {}): Promise<void> {
     if (this.#rule.omitStages.includes(stage)) return;
     const { call, info, user } = this.#request;
     await this.#auditor.write({
@@ -134,15 +134,15 @@ export class RequestAudit {
       user: auditUserOf(user),
       sourceIPs: sourceIps(call),
       userAgent: call.headers['user-agent']?.slice(0, userAgentLengthMax),
-      objectRef: this.#objectRef(undefined),
-      ...outcome,
+      objectRef: this.#buildObjectRef(undefined),
+      ...responseFields,
       requestReceivedTimestamp: this.#receivedAt,
       stageTimestamp: stage === 'RequestReceived' ? this.#receivedAt : this.#auditor.now(),
       annotations: this.#annotations.size === 0 ? undefined : Object.fromEntries(this.#annotations),
     });
   }
 
-  #outcome(call: ApiCall, { code, value }: ApiReply): JsonObject {
+  #buildResponseFields(call: ApiCall, { code, value }: ApiReply): JsonObject {
     const { info, user } = this.#request;
     const { level, omitManagedFields } = this.#rule;
     const trimForLog = (object: unknown) => (omitManagedFields ? withoutManagedFields(object) : object);
@@ -155,7 +155,7 @@ export class RequestAudit {
       this.annotate('audit.k8s.io/truncated', 'true');
     return {
       impersonatedUser: call.user === user ? undefined : auditUserOf(call.user),
-      objectRef: this.#objectRef(call.method === 'PATCH' ? undefined : request),
+      objectRef: this.#buildObjectRef(call.method === 'PATCH' ? undefined : request),
       responseStatus: responseStatusOf(code, response),
       requestObject: level === 'Metadata' ? undefined : trimForLog(request),
       responseObject: showsResponse ? trimForLog(response) : undefined,
@@ -163,7 +163,7 @@ export class RequestAudit {
   }
 
   /** Takes the parts that the URL lacks, such as the name, from the request's body. */
-  #objectRef(sent: unknown): JsonObject | undefined {
+  #buildObjectRef(sent: unknown): JsonObject | undefined {
     const { info, attributes } = this.#request;
     if (!info.resource || 'path' in attributes) return undefined;
     const metadata = isObject(sent) && isObject(sent.metadata) ? sent.metadata : {};

@@ -72,15 +72,15 @@ export class AuditLogFile implements AuditSink {
     const { disk, clock } = this.#world;
     const { folder, stem, extension } = this.#pathParts;
     const { backupsMax, ageMsMax } = this.#rotation;
-    const nameAt = (ms: number) =>
+    const backupNameAt = (ms: number) =>
       `${stem}-${new Date(Math.max(0, ms)).toISOString().slice(0, -1).replaceAll(':', '-')}${extension}`;
     this.#rotatedMs = Math.max(clock.nowMs(), this.#rotatedMs + 1);
-    await disk.rename(this.#path, `${folder}${nameAt(this.#rotatedMs)}`);
+    await disk.rename(this.#path, `${folder}${backupNameAt(this.#rotatedMs)}`);
     const isBackup = (name: string) =>
       name.replace(/-\d{4}-\d\d-\d\dT[\d-]{8}\.\d{3}/, '/') === `${stem}/${extension}`;
-    const newestFirst = (await disk.list(folder)).filter(isBackup).reverse();
-    for (const [index, name] of newestFirst.entries()) {
-      const isExpired = ageMsMax > 0 && name < nameAt(this.#rotatedMs - ageMsMax);
+    const backupsNewestFirst = (await disk.list(folder)).filter(isBackup).reverse();
+    for (const [index, name] of backupsNewestFirst.entries()) {
+      const isExpired = ageMsMax > 0 && name < backupNameAt(this.#rotatedMs - ageMsMax);
       if (isExpired || (backupsMax > 0 && index >= backupsMax)) await disk.remove(`${folder}${name}`);
     }
   }

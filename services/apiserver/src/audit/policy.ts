@@ -21,8 +21,8 @@ function parseRules(text: string): AuditRule[] {
   const [root] = yamlNodes(text, { firstOnly: true });
   if (root === undefined) throw new UserFileError({}, 'there is no audit Policy');
   const policy = new FieldReader(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
-  policy.oneOf('apiVersion', [auditApiVersion]);
-  policy.oneOf('kind', ['Policy']);
+  policy.readEnum('apiVersion', [auditApiVersion]);
+  policy.readEnum('kind', ['Policy']);
   const rules = policy.readList('rules');
   if (rules.length === 0 || rules.length > rulesMax)
     throw policyError(root, `a Policy has 1 to ${rulesMax} rules, not ${rules.length}`);
@@ -39,7 +39,7 @@ function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
   if (!nonResourceURLs.every((url) => /^(\*|\/[^*]*\*?)$/.test(url)))
     throw policyError(node, 'nonResourceURLs begin with /, and may have a * only at their end');
   return {
-    level: rule.oneOf('level', levels),
+    level: rule.readEnum('level', levels),
     users: rule.readStrings('users'),
     userGroups: rule.readStrings('userGroups'),
     verbs: rule.readStrings('verbs'),
@@ -47,7 +47,7 @@ function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
     namespaces,
     nonResourceURLs,
     omitStages: [...policy.readList('omitStages'), ...rule.readList('omitStages')].map((stage) =>
-      oneOf(stage, 'a stage', stages),
+      requireOneOf(stage, 'a stage', stages),
     ),
     omitManagedFields: rule.readBoolean('omitManagedFields') ?? policy.readBoolean('omitManagedFields') ?? false,
   };
@@ -83,12 +83,12 @@ class FieldReader {
     }
   }
 
-  oneOf<T>(name: string, allowedValues: readonly T[]): T {
-    return oneOf(this.#values.get(name) ?? this.#node, name, allowedValues);
+  readEnum<T>(name: string, allowedValues: readonly T[]): T {
+    return requireOneOf(this.#values.get(name) ?? this.#node, name, allowedValues);
   }
 
   readBoolean(name: string): boolean | undefined {
-    return this.#values.has(name) ? this.oneOf(name, [true, false]) : undefined;
+    return this.#values.has(name) ? this.readEnum(name, [true, false]) : undefined;
   }
 
   readList(name: string): readonly YamlNode[] {
@@ -112,7 +112,7 @@ function textOf(node: YamlNode, description: string): string {
   throw policyError(node, `${description} must be a text`);
 }
 
-function oneOf<T>(node: YamlNode, description: string, allowedValues: readonly T[]): T {
+function requireOneOf<T>(node: YamlNode, description: string, allowedValues: readonly T[]): T {
   const found = allowedValues.find((value) => node.is === 'scalar' && node.value === value);
   if (found === undefined) throw policyError(node, `${description} must be ${allowedValues.join(' or ')}`);
   return found;

@@ -9,7 +9,7 @@ import { Rbac } from './rbac.js';
 export type { Attributes } from './attributes.js';
 
 /** Members of this group may do everything, regardless of roles. */
-export const masters = 'system:masters';
+export const mastersGroup = 'system:masters';
 /** The permissions of a node follow from its pods, and cannot be listed as rules. */
 export const unlistedNodeRules = 'node authorizer does not support user rule resolution';
 
@@ -44,7 +44,7 @@ export class Authorizer {
   }
 
   authorize(user: UserInfo, attributes: Attributes): Decision {
-    if (user.groups.includes(masters)) return { allowed: true, reason: '' };
+    if (user.groups.includes(mastersGroup)) return { allowed: true, reason: '' };
     const abstentions: Decision[] = [];
     for (const mode of this.#modes) {
       if (mode === 'AlwaysAllow') return { allowed: true, reason: '' };

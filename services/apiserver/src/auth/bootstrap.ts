@@ -25,7 +25,7 @@ import { parseRule, type RoleTable, writesEvents } from './roles/rules.js';
 const rbac = 'rbac.authorization.k8s.io';
 const aggregateTo = (role: string) => ({ [`${rbac}/aggregate-to-${role}`]: 'true' });
 
-function metadataOf(name: string, labels: Readonly<Record<string, string>> = {}) {
+function bootstrapMetadata(name: string, labels: Readonly<Record<string, string>> = {}) {
   return {
     name,
     labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults', ...labels },
@@ -41,7 +41,7 @@ function buildClusterRole(
   return {
     apiVersion: `${rbac}/v1`,
     kind: 'ClusterRole',
-    metadata: metadataOf(name, labels),
+    metadata: bootstrapMetadata(name, labels),
     rules: [...rules],
   };
 }
@@ -52,7 +52,7 @@ const aggregationLabels: Readonly<Record<string, Readonly<Record<string, string>
   'system:aggregate-to-view': aggregateTo('view'),
 };
 
-const listedRoles: readonly ClusterRole[] = [
+const tableRoles: readonly ClusterRole[] = [
   ...Object.entries(clusterRoles).map(([name, ruleLines]) => buildClusterRole(name, ruleLines.map(parseRule))),
   ...Object.entries(aggregatedRoles).map(([name, ruleLines]) =>
     buildClusterRole(name, ruleLines.map(parseRule), aggregationLabels[name]),
@@ -249,7 +249,7 @@ export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
  * aggregation controller updates them.
  */
 function userFacingRoles(): ClusterRole[] {
-  const roles = [...listedRoles];
+  const roles = [...tableRoles];
   const [view, edit, admin] = ['view', 'edit', 'admin'].map((name) => {
     const labels = { view: aggregateTo('edit'), edit: aggregateTo('admin') };
     const role: ClusterRole = {
@@ -267,7 +267,7 @@ function uniqueRules(rules: readonly PolicyRule[]): PolicyRule[] {
   return [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
 }
 
-const commonRoles: readonly ClusterRole[] = [...listedRoles, ...kubelabRoles, ...userFacingRoles()];
+const commonRoles: readonly ClusterRole[] = [...tableRoles, ...kubelabRoles, ...userFacingRoles()];
 const controllerPrefix = 'system:controller:';
 
 export function bootstrapRoles(cluster: Versioned): ClusterRole[] {
@@ -334,7 +334,7 @@ export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
     return {
       apiVersion: `${rbac}/v1`,
       kind: 'ClusterRoleBinding',
-      metadata: metadataOf(name),
+      metadata: bootstrapMetadata(name),
       roleRef: { apiGroup: rbac, kind: 'ClusterRole', name },
       ...(subjects.length === 0 ? {} : { subjects: subjects.map(subjectOf) }),
     };
@@ -346,7 +346,7 @@ export const bootstrapNamespaceRoles: readonly Role[] = Object.entries(namespace
     Object.entries(table).map(([name, ruleLines]) => ({
       apiVersion: `${rbac}/v1`,
       kind: 'Role',
-      metadata: { ...metadataOf(name), namespace },
+      metadata: { ...bootstrapMetadata(name), namespace },
       rules: ruleLines.map(parseRule),
     })),
 );
@@ -357,7 +357,7 @@ export const bootstrapNamespaceBindings: readonly RoleBinding[] = Object.entries
   rows.map(([name, role, subjects]) => ({
     apiVersion: `${rbac}/v1`,
     kind: 'RoleBinding',
-    metadata: { ...metadataOf(name), namespace },
+    metadata: { ...bootstrapMetadata(name), namespace },
     roleRef: { apiGroup: rbac, kind: 'Role', name: role },
     subjects: subjects.map(subjectOf),
   })),

@@ -9,7 +9,7 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { UserInfo } from '../request/scope.js';
-import { type Authorizer, masters } from './authorize.js';
+import { type Authorizer, mastersGroup } from './authorize.js';
 import { grantsPermissions } from './rbac.js';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
@@ -30,7 +30,7 @@ export function checkEscalation(
   object: KubeObject,
   old: KubeObject | undefined,
 ): void {
-  if (!grantsPermissions(kind) || user.groups.includes(masters)) return;
+  if (!grantsPermissions(kind) || user.groups.includes(mastersGroup)) return;
   if (old !== undefined && deepEqual(grantingFields(object), grantingFields(old))) return;
   if (kind.kind.endsWith('Binding')) checkBinding(authorizer, user, kind, object as ClusterRoleBinding);
   else checkRole(authorizer, user, kind, object as ClusterRole, old as ClusterRole | undefined);
@@ -46,8 +46,8 @@ function checkRole(
   const { name, namespace = '' } = role.metadata;
   // Copying the rules that an aggregationRule selects grants nothing new, because they were checked when the
   // selected roles were written.
-  const isFilledIn = deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.hasOnlyAggregatedRules(role);
-  if (isFilledIn) return;
+  const isOnlyAggregating = deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.hasOnlyAggregatedRules(role);
+  if (isOnlyAggregating) return;
   const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };
   if (authorizer.allows(user, { ...attributes, namespace, name })) return;
   const heldRules = authorizer.rulesFor(user, namespace);
@@ -104,7 +104,7 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
 export function uncovered(heldRules: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
-  return requestedRules.flatMap(splitRule).filter((needed) => !heldRules.some((rule) => covers(rule, needed)));
+  return requestedRules.flatMap(splitRule).filter((neededRule) => !heldRules.some((rule) => covers(rule, neededRule)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
@@ -126,24 +126,24 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
   return [...urlRules, ...resources];
 }
 
-function covers(heldRule: PolicyRule, needed: PolicyRule): boolean {
+function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
   const within = (list: readonly string[] | undefined, requestedValues: readonly string[] | undefined) =>
     (requestedValues ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
-  if (!within(heldRule.verbs, needed.verbs)) return false;
-  const [url] = needed.nonResourceURLs ?? [];
+  if (!within(heldRule.verbs, neededRule.verbs)) return false;
+  const [url] = neededRule.nonResourceURLs ?? [];
   if (url !== undefined) {
     return (heldRule.nonResourceURLs ?? []).some((pattern) =>
       pattern.endsWith('*') ? url.startsWith(pattern.slice(0, -1)) : pattern === url,
     );
   }
   const resourceNames = heldRule.resourceNames ?? [];
-  const namesFit = resourceNames.length === 0 || needed.resourceNames?.every((name) => resourceNames.includes(name)) === true;
-  const [resource = ''] = needed.resources ?? [];
+  const namesMatch = resourceNames.length === 0 || neededRule.resourceNames?.every((name) => resourceNames.includes(name)) === true;
+  const [resource = ''] = neededRule.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceFits =
-    within(heldRule.resources, needed.resources) ||
+    within(heldRule.resources, neededRule.resources) ||
     (subresource !== undefined && heldRule.resources?.includes(`*/${subresource}`) === true);
-  return namesFit && resourceFits && within(heldRule.apiGroups, needed.apiGroups);
+  return namesMatch && resourceFits && within(heldRule.apiGroups, neededRule.apiGroups);
 }
 
 /** Joins rules that differ only in their verb. */

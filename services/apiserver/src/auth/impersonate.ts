@@ -4,7 +4,7 @@ import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 import type { Attributes } from './attributes.js';
 import { anonymousUser } from './authenticate.js';
-import { type Authorizer, masters } from './authorize.js';
+import { type Authorizer, mastersGroup } from './authorize.js';
 import { attributesOf } from './authorize-request.js';
 
 const extraPrefix = 'impersonate-extra-';
@@ -49,22 +49,22 @@ export function applyImpersonation(
   ];
   const isConstrained =
     hasFeature(cluster, 'ConstrainedImpersonation') &&
-    !groups.includes(masters) &&
-    modesFor(user, subject, otherParts).some((mode) =>
+    !groups.includes(mastersGroup) &&
+    applicableModes(user, subject, otherParts).some((mode) =>
       isGranted(authorizer, user, mode, attributesOf(call.query, info)),
     );
   if (!isConstrained) for (const part of [subject, ...otherParts]) assertMayImpersonate(authorizer, user, part);
-  const implied = [...groups];
+  const effectiveGroups = [...groups];
   if (serviceAccountMatch && groups.length === 0)
-    implied.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
-  if (isConstrained && name.startsWith(nodePrefix)) implied.push('system:nodes');
-  const impersonated: UserInfo = {
+    effectiveGroups.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
+  if (isConstrained && name.startsWith(nodePrefix)) effectiveGroups.push('system:nodes');
+  const impersonatedUser: UserInfo = {
     name,
-    groups: withAuthentication(name, implied),
+    groups: withAuthentication(name, effectiveGroups),
     ...(uid === '' ? {} : { uid }),
     ...(Object.keys(extra).length === 0 ? {} : { extra }),
   };
-  return { ...call, user: impersonated };
+  return { ...call, user: impersonatedUser };
 }
 
 interface IdentityPart {
@@ -76,16 +76,16 @@ interface IdentityPart {
 }
 
 /** A mode of constrained impersonation (KEP-5284), with the parts of the identity that it must allow. */
-type Mode = readonly [name: string, parts: readonly IdentityPart[]];
+type ImpersonationMode = readonly [name: string, parts: readonly IdentityPart[]];
 
-function modesFor(user: UserInfo, subject: IdentityPart, otherParts: readonly IdentityPart[]): Mode[] {
+function applicableModes(user: UserInfo, subject: IdentityPart, otherParts: readonly IdentityPart[]): ImpersonationMode[] {
   const isNode = subject.name.startsWith(nodePrefix);
   if (subject.resource === 'users' && !isNode) return [['user-info', [subject, ...otherParts]]];
   // Nodes and service accounts have fixed groups.
   if (otherParts.length > 0) return [];
   if (!isNode) return [['serviceaccount', [subject]]];
   const name = subject.name.slice(nodePrefix.length);
-  const modes: Mode[] = [['arbitrary-node', [{ resource: 'nodes', name }]]];
+  const modes: ImpersonationMode[] = [['arbitrary-node', [{ resource: 'nodes', name }]]];
   const isServiceAccount = user.name.startsWith('system:serviceaccount:');
   if (isServiceAccount && user.extra?.['authentication.kubernetes.io/node-name']?.join() === name)
     modes.push(['associated-node', [{ resource: 'nodes', name: '*' }]]);
@@ -96,7 +96,7 @@ function modesFor(user: UserInfo, subject: IdentityPart, otherParts: readonly Id
 function isGranted(
   authorizer: Authorizer,
   user: UserInfo,
-  [mode, parts]: Mode,
+  [mode, parts]: ImpersonationMode,
   request: Attributes,
 ): boolean {
   const baseAttributes = { verb: `impersonate:${mode}`, group: authenticationApiGroup, subresource: '', namespace: '' };

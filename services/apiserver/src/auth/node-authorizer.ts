@@ -133,7 +133,7 @@ export class NodeAuthorizer {
 
   #authorizeRelated(nodeName: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
     if (name === '') return abstain('No Object name found');
-    if (this.#graph.leads(nodeName, { vertex, namespace, name })) return allowDecision;
+    if (this.#graph.hasPathTo(nodeName, { vertex, namespace, name })) return allowDecision;
     return abstain(`no relationship found between node '${nodeName}' and this object`);
   }
 }

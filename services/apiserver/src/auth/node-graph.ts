@@ -45,7 +45,7 @@ export class NodeGraph {
   }
 
   /** Whether a pod or attachment of the node references the object, directly or through a PVC. */
-  leads(nodeName: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
+  hasPathTo(nodeName: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const { vertex, namespace, name } = to;
     if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === nodeName;
     if (vertex === 'volumeattachments') return this.#getAttachment(name)?.spec.nodeName === nodeName;

@@ -22,7 +22,7 @@ interface BoundSubject {
 }
 
 /** Bindings of one scope, indexed by subject: `User/ann`, `Group/devs`. */
-type Index = ReadonlyMap<string, readonly BoundSubject[]>;
+type SubjectIndex = ReadonlyMap<string, readonly BoundSubject[]>;
 
 /**
  * RBAC allows the rules of bound roles, and has no opinion on other requests
@@ -31,8 +31,8 @@ type Index = ReadonlyMap<string, readonly BoundSubject[]>;
  */
 export class Rbac {
   readonly #storage: Storage;
-  #clusterCache: { readonly builtFrom: unknown; readonly index: Index } | undefined;
-  #local: { readonly builtFrom: unknown; readonly byNamespace: ReadonlyMap<string, Index> } | undefined;
+  #clusterCache: { readonly builtFrom: unknown; readonly index: SubjectIndex } | undefined;
+  #namespaceCache: { readonly builtFrom: unknown; readonly byNamespace: ReadonlyMap<string, SubjectIndex> } | undefined;
 
   constructor(storage: Storage) {
     this.#storage = storage;
@@ -65,9 +65,9 @@ export class Rbac {
     ref: { readonly kind: string; readonly name: string },
     namespace: string,
   ): readonly PolicyRule[] | undefined {
-    const isCluster = ref.kind === 'ClusterRole';
-    const kind = isCluster ? clusterRoleKind : roleKind;
-    const key = objectKeyText(kind, isCluster ? '' : namespace, ref.name);
+    const isClusterRole = ref.kind === 'ClusterRole';
+    const kind = isClusterRole ? clusterRoleKind : roleKind;
+    const key = objectKeyText(kind, isClusterRole ? '' : namespace, ref.name);
     const storedRole = this.#storage.cache(kind).get(key);
     if (storedRole === undefined) return undefined;
     const { rules } = storedRole.object as ClusterRole;
@@ -93,7 +93,7 @@ export class Rbac {
 
   /** Cluster-wide bindings first, like in Kubernetes. */
   #bindingsFor(user: UserInfo, namespace: string): BoundSubject[] {
-    const indexes = [this.#clusterIndex(), ...(namespace === '' ? [] : [this.#localIndex(namespace)])];
+    const indexes = [this.#clusterIndex(), ...(namespace === '' ? [] : [this.#namespaceIndex(namespace)])];
     const subjectKeys = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
     return indexes.flatMap((index) => {
       const matches = subjectKeys.flatMap((name) => index?.get(name) ?? []);
@@ -102,24 +102,24 @@ export class Rbac {
     });
   }
 
-  #clusterIndex(): Index {
+  #clusterIndex(): SubjectIndex {
     const storedBindings = this.#storage.cache(clusterRoleBindingKind).all();
     if (this.#clusterCache?.builtFrom !== storedBindings) this.#clusterCache = { builtFrom: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
     return this.#clusterCache.index;
   }
 
-  #localIndex(namespace: string): Index | undefined {
+  #namespaceIndex(namespace: string): SubjectIndex | undefined {
     const storedBindings = this.#storage.cache(roleBindingKind).all();
-    if (this.#local?.builtFrom !== storedBindings) {
+    if (this.#namespaceCache?.builtFrom !== storedBindings) {
       const bindingsByNamespace = new Map<string, ClusterRoleBinding[]>();
       for (const binding of bindingsOf(storedBindings)) {
         const bindingNamespace = binding.metadata.namespace ?? '';
         bindingsByNamespace.set(bindingNamespace, [...(bindingsByNamespace.get(bindingNamespace) ?? []), binding]);
       }
       const byNamespace = new Map([...bindingsByNamespace].map(([name, bindings]) => [name, indexBySubject(bindings)]));
-      this.#local = { builtFrom: storedBindings, byNamespace };
+      this.#namespaceCache = { builtFrom: storedBindings, byNamespace };
     }
-    return this.#local.byNamespace.get(namespace);
+    return this.#namespaceCache.byNamespace.get(namespace);
   }
 }
 
@@ -127,7 +127,7 @@ function bindingsOf(stored: readonly { readonly object: unknown }[]): ClusterRol
   return stored.map(({ object }) => object as ClusterRoleBinding);
 }
 
-function indexBySubject(bindings: readonly ClusterRoleBinding[]): Index {
+function indexBySubject(bindings: readonly ClusterRoleBinding[]): SubjectIndex {
   const index = new Map<string, BoundSubject[]>();
   for (const binding of bindings)
     for (const subject of binding.subjects ?? []) {
@@ -170,8 +170,8 @@ export function ruleAllows(rule: PolicyRule, attributes: Attributes): boolean {
   const resourceFits =
     includesOrWildcard(rule.resources, resourcePath) ||
     (subresource !== '' && rule.resources?.includes(`*/${subresource}`) === true);
-  const nameFits = (rule.resourceNames ?? []).length === 0 || rule.resourceNames?.includes(name) === true;
-  return includesOrWildcard(rule.apiGroups, group) && resourceFits && nameFits;
+  const nameMatches = (rule.resourceNames ?? []).length === 0 || rule.resourceNames?.includes(name) === true;
+  return includesOrWildcard(rule.apiGroups, group) && resourceFits && nameMatches;
 }
 
 function includesOrWildcard(list: readonly string[] | undefined, value: string): boolean {

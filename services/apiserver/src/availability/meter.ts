@@ -6,9 +6,9 @@ import { Stall } from './stall.js';
 
 /** An idle apiserver probes etcd with a read after this time. */
 const quietMs = 2_000;
-/** While requests wait, a probe starts this often, or half as often once they have waited for `longMs`. */
+/** While requests wait, a probe starts this often, or half as often once they have waited for `longStallMs`. */
 const probeEveryMs = 200;
-const longMs = 10_000;
+const longStallMs = 10_000;
 const probeOptions = { deadlineMs: 1_200 };
 /** Errors that count as a store outage. Other errors are caused by the request. */
 const outageCodes: ReadonlySet<StoreError['code']> = new Set([
@@ -60,7 +60,7 @@ export class AvailabilityMeter {
   }
 
   /** Returns the store whose requests are measured. Closing that store stops the probes. */
-  measured(): Store {
+  instrumentedStore(): Store {
     const store = this.#store;
     return {
       range: (request, options) =>
@@ -91,7 +91,7 @@ export class AvailabilityMeter {
    * Called when the connection to an etcd member closes. Probes immediately, because a short leader election
    * could otherwise go unnoticed between two requests.
    */
-  memberLost(): void {
+  onMemberDisconnected(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#readStall.suspect(nowMs);
     this.#writeStall.suspect(nowMs);
@@ -120,8 +120,8 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#readStall.look(nowMs)) this.#writeStall.onRequestStart(this.#readStall.sinceMs ?? nowMs);
-    this.#writeStall.look(nowMs);
+    if (this.#readStall.recordIfStalled(nowMs)) this.#writeStall.onRequestStart(this.#readStall.sinceMs ?? nowMs);
+    this.#writeStall.recordIfStalled(nowMs);
   }
 
   #scheduleCheck(delayMs: number, nowMs: number): void {
@@ -136,9 +136,9 @@ export class AvailabilityMeter {
     this.#recordStalls(nowMs);
     const sinceMs = this.#writeStall.sinceMs ?? this.#readStall.sinceMs;
     const dueAtMs = sinceMs === undefined ? this.#readStall.succeededMs + quietMs : sinceMs + probeEveryMs;
-    const isDue = this.#writeStall.isSuspected || dueAtMs <= nowMs + 1;
+    const isDue = this.#writeStall.needsProbe || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
-    const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
+    const pauseMs = nowMs - (sinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
     this.#scheduleCheck(isDue ? pauseMs : dueAtMs - nowMs, nowMs);
   }
@@ -146,7 +146,7 @@ export class AvailabilityMeter {
   async #probe(): Promise<void> {
     try {
       await this.#observe(this.#readStall, this.#store.range({ key }, probeOptions));
-      if (!this.#writeStall.isSuspected || this.#isProbingWrite || this.#isClosed) return;
+      if (!this.#writeStall.needsProbe || this.#isProbingWrite || this.#isClosed) return;
       this.#isProbingWrite = true;
       await this.#observe(this.#writeStall, this.#store.txn(noopWrite, probeOptions)).finally(() => {
         this.#isProbingWrite = false;

@@ -17,8 +17,8 @@ export class Stall {
   /** When the first request after the last success began. */
   sinceMs: number | undefined;
   succeededMs: number;
-  #minMs = stallMinMs;
-  #isRecorded = true;
+  #thresholdMs = stallMinMs;
+  #isStalled = true;
 
   /**
    * Starts in the stalled state, without recording `api.stalled`, so that the first success after startup is
@@ -33,8 +33,8 @@ export class Stall {
   }
 
   /** Whether a probe is needed to detect the end of the stall. */
-  get isSuspected(): boolean {
-    return this.#isRecorded || this.#minMs === stallAfterDisconnectMinMs;
+  get needsProbe(): boolean {
+    return this.#isStalled || this.#thresholdMs === stallAfterDisconnectMinMs;
   }
 
   /** Notes that a request has started. */
@@ -45,16 +45,16 @@ export class Stall {
   /** Lowers the stall threshold after the connection to an etcd member was lost. */
   suspect(nowMs: number): void {
     this.onRequestStart(nowMs);
-    this.#minMs = stallAfterDisconnectMinMs;
+    this.#thresholdMs = stallAfterDisconnectMinMs;
   }
 
   /**
    * Records the start of a stall once the wait reaches the threshold. Returns whether a stall is in progress.
    */
-  look(nowMs: number): boolean {
-    if (this.#isRecorded) return true;
-    if (this.sinceMs === undefined || nowMs - this.sinceMs < this.#minMs) return false;
-    this.#isRecorded = true;
+  recordIfStalled(nowMs: number): boolean {
+    if (this.#isStalled) return true;
+    if (this.sinceMs === undefined || nowMs - this.sinceMs < this.#thresholdMs) return false;
+    this.#isStalled = true;
     this.#tracer.recordStep({
       kind: 'api.stalled',
       subject: this.#subject,
@@ -66,12 +66,12 @@ export class Stall {
   }
 
   succeed(nowMs: number): void {
-    if (this.look(nowMs)) {
+    if (this.recordIfStalled(nowMs)) {
       const text = `completes ${this.#operation} again`;
       this.#tracer.recordStep({ kind: 'api.served', subject: this.#subject, text, timeMs: nowMs });
     }
-    this.#isRecorded = false;
-    this.#minMs = stallMinMs;
+    this.#isStalled = false;
+    this.#thresholdMs = stallMinMs;
     this.sinceMs = undefined;
     this.succeededMs = nowMs;
   }

@@ -147,8 +147,8 @@ function validateConverted(
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
-    const [was, is] = [original.metadata[key] ?? '', metadata[key] ?? ''];
-    if (was !== is) throw invalidError('object', `must have the same ${label}: ${was} != ${String(is)}`);
+    const [was, returnedValue] = [original.metadata[key] ?? '', metadata[key] ?? ''];
+    if (was !== returnedValue) throw invalidError('object', `must have the same ${label}: ${was} != ${String(returnedValue)}`);
   }
   const { labels: _labels, annotations: _annotations, ...fixedMetadata } = original.metadata;
   const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...fixedMetadata } };

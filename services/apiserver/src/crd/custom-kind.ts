@@ -12,7 +12,7 @@ import {
   isEmbedded,
   type KindInfo,
   listTypeErrors,
-  mistypedEmbedded,
+  embeddedTypeErrors,
   prune,
   type Schema,
   schemaValueErrors,
@@ -79,12 +79,12 @@ export function serveVersion(
   const dispose = defineSchemaTypes(typeName, schema);
   const storage = versions.find((candidate) => candidate.storage)?.name ?? version.name;
   const { kind, listKind, plural, singular, shortNames, categories } = names;
-  const [newest] = versions
+  const [preferredVersion] = versions
     .filter((other) => other.served && !other.deprecated && compareVersions(other.name, version.name) < 0)
     .map(({ name }) => name)
     .sort(compareVersions);
-  const replacementHint = newest === undefined ? '' : `; use ${group}/${newest} ${kind}`;
-  const info: KindInfo = {
+  const replacementHint = preferredVersion === undefined ? '' : `; use ${group}/${preferredVersion} ${kind}`;
+  const kindInfo: KindInfo = {
     group,
     version: version.name,
     kind,
@@ -112,8 +112,8 @@ export function serveVersion(
     },
   };
   const columns = customColumns(version);
-  setCustomColumns(info, columns);
-  return { kind: info, version, schema, columns, scale: scaleOf(version), dispose };
+  setCustomColumns(kindInfo, columns);
+  return { kind: kindInfo, version, schema, columns, scale: scaleOf(version), dispose };
 }
 
 /** The name in OpenAPI documents, like in Kubernetes: `com.example.stable.v1.CronTab`. */
@@ -135,7 +135,7 @@ function buildCustomKind(
     storedApiVersion,
     selectableFields: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
     prune: (object) => prune(schema, object, true),
-    undecodable: (object) => (hasEmbeddedResources ? mistypedEmbedded(schema, object, '') : []),
+    undecodable: (object) => (hasEmbeddedResources ? embeddedTypeErrors(schema, object, '') : []),
     applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
     validate: (object, old, { subresource, warn }) => {
       const isStatus = subresource === 'status';

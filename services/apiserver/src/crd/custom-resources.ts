@@ -26,7 +26,7 @@ import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
 import { type ServedVersion, serveVersion, type RuleTimer } from './custom-kind.js';
 import { OpenApiDocumentCache } from './made-documents.js';
-import { decideNames, isTrue } from './names.js';
+import { decideNames, hasTrueCondition } from './names.js';
 import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
@@ -181,7 +181,7 @@ export class CustomResources {
     let changed = false;
     for (const [name, entry] of this.#servedCrds) {
       const definition = definitionsByName.get(name);
-      if (definition !== undefined && isServedAlike(definition, entry.definition)) {
+      if (definition !== undefined && servesSameKinds(definition, entry.definition)) {
         this.#servedCrds.set(name, { ...entry, definition });
         continue;
       }
@@ -190,7 +190,7 @@ export class CustomResources {
       changed = true;
     }
     for (const [name, definition] of definitionsByName) {
-      if (!this.#servedCrds.has(name) && isTrue(definition, 'Established')) {
+      if (!this.#servedCrds.has(name) && hasTrueCondition(definition, 'Established')) {
         this.#servedCrds.set(name, this.#serve(definition));
         changed = true;
       }
@@ -295,8 +295,8 @@ export class CustomResources {
   async #updateStatus(definition: CustomResourceDefinition): Promise<void> {
     const { clock } = this.#world;
     const desiredStatus = decideNames(definition, this.#listDefinitions(), clock.nowMs());
-    const isTracked = hasFeature(this.#world, 'CRDObservedGenerationTracking');
-    const isObserved = !isTracked || definition.status?.observedGeneration === definition.metadata.generation;
+    const tracksGeneration = hasFeature(this.#world, 'CRDObservedGenerationTracking');
+    const isObserved = !tracksGeneration || definition.status?.observedGeneration === definition.metadata.generation;
     if (isObserved && sameStatus(desiredStatus, definition.status)) return;
     // The decision must take all existing definitions into account.
     await this.#crdCache.waitFor(await this.#apiObjects.storage.currentRevision());
@@ -304,9 +304,9 @@ export class CustomResources {
     const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
       const status = decideNames(object as CustomResourceDefinition, this.#listDefinitions(), clock.nowMs());
-      const observed = isTracked ? { observedGeneration: object.metadata.generation } : {};
-      const conditions = status.conditions?.map((condition) => ({ ...condition, ...observed }));
-      object.status = { ...status, conditions, ...observed };
+      const generationField = tracksGeneration ? { observedGeneration: object.metadata.generation } : {};
+      const conditions = status.conditions?.map((condition) => ({ ...condition, ...generationField }));
+      object.status = { ...status, conditions, ...generationField };
     });
   }
 
@@ -346,7 +346,7 @@ export class CustomResources {
       const pageOptions = { namespace: '', after: '', revision: await storage.currentRevision(), limit: 0 };
       return (await storage.pageAt(kind, pageOptions)).objects;
     };
-    const scope: RequestScope = { ...serverScope(this.#world), isReviewed: true };
+    const scope: RequestScope = { ...serverScope(this.#world), skipsWebhooks: true };
     let failure: ApiError | undefined;
     for (const { object } of await listObjects()) {
       const { namespace = '', name, deletionTimestamp } = object.metadata;
@@ -364,7 +364,7 @@ export class CustomResources {
 }
 
 /** Whether two states of a definition determine the same served kinds. */
-function isServedAlike(a: CustomResourceDefinition, b: CustomResourceDefinition): boolean {
+function servesSameKinds(a: CustomResourceDefinition, b: CustomResourceDefinition): boolean {
   const acceptedNames = [a, b].map(({ status }) => status?.acceptedNames);
   return (
     a === b ||
@@ -376,7 +376,7 @@ function sameStatus(a: CustomResourceDefinition['status'], b: CustomResourceDefi
   const comparisonKey = (status: CustomResourceDefinition['status']) =>
     jsonText([
       [...(status?.conditions ?? [])]
-        .map(({ type, status: is, reason, message }) => [type, is, reason, message])
+        .map(({ type, status: conditionStatus, reason, message }) => [type, conditionStatus, reason, message])
         .sort(),
       canonicalKey(status?.acceptedNames ?? {}),
     ]);

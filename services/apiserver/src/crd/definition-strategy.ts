@@ -39,8 +39,8 @@ export const definitionStrategy: Strategy = {
       reason: 'InstanceDeletionPending',
       message: 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon',
     };
-    const nowMs = Date.parse(metadata.deletionTimestamp ?? '');
-    object.status = { ...status, conditions: withCondition(status.conditions, terminating, nowMs) };
+    const deletedAtMs = Date.parse(metadata.deletionTimestamp ?? '');
+    object.status = { ...status, conditions: withCondition(status.conditions, terminating, deletedAtMs) };
   },
 };
 

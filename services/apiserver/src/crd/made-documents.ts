@@ -22,7 +22,7 @@ export class OpenApiDocumentCache {
       groups.map(({ group, version, served }) => {
         const name = `apis/${group}/${version}`;
         const cacheEntry = this.#v3.get(name);
-        if (cacheEntry !== undefined && isSame(cacheEntry.served, served)) return [name, cacheEntry];
+        if (cacheEntry !== undefined && shallowEqual(cacheEntry.served, served)) return [name, cacheEntry];
         return [name, { served, document: buildCustomV3Document(cluster, group, version, served) }];
       }),
     );
@@ -37,6 +37,6 @@ export class OpenApiDocumentCache {
   }
 }
 
-function isSame(a: readonly unknown[], b: readonly unknown[]): boolean {
+function shallowEqual(a: readonly unknown[], b: readonly unknown[]): boolean {
   return a.length === b.length && a.every((element, at) => element === b[at]);
 }

@@ -4,7 +4,7 @@ type Condition = NonNullable<NonNullable<CustomResourceDefinition['status']>['co
 type Status = NonNullable<CustomResourceDefinition['status']>;
 type Names = Status['acceptedNames'];
 
-export function isTrue(definition: CustomResourceDefinition, type: string): boolean {
+export function hasTrueCondition(definition: CustomResourceDefinition, type: string): boolean {
   return (definition.status?.conditions ?? []).some(
     (condition) => condition.type === type && condition.status === 'True',
   );
@@ -55,7 +55,7 @@ export function decideNames(
           status: 'False',
           ...lastConflict,
         };
-  const newConditions = isTrue(definition, 'Established')
+  const newConditions = hasTrueCondition(definition, 'Established')
     ? [namesCondition]
     : [namesCondition, establishedCondition(definition, lastConflict === undefined)];
   const approval = approvalCondition(definition);
@@ -88,8 +88,8 @@ function establishedCondition({ spec }: CustomResourceDefinition, namesAccepted:
 
 /** CRDs with accepted names come first, then older ones. All apiservers use the same order. */
 function hasPrecedence(definition: CustomResourceDefinition, other: CustomResourceDefinition): boolean {
-  if (isTrue(definition, 'NamesAccepted') !== isTrue(other, 'NamesAccepted'))
-    return isTrue(definition, 'NamesAccepted');
+  if (hasTrueCondition(definition, 'NamesAccepted') !== hasTrueCondition(other, 'NamesAccepted'))
+    return hasTrueCondition(definition, 'NamesAccepted');
   const sortKey = ({ metadata }: CustomResourceDefinition) =>
     `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   return sortKey(definition) < sortKey(other);
@@ -103,12 +103,12 @@ function takenNames(
   definition: CustomResourceDefinition,
   competingCrds: readonly CustomResourceDefinition[],
 ) {
-  const taken = (listed: (names: Names) => (string | undefined)[]) => {
-    const acceptedNames = listed(definition.status?.acceptedNames);
+  const taken = (selectNames: (names: Names) => (string | undefined)[]) => {
+    const acceptedNames = selectNames(definition.status?.acceptedNames);
     const heldNames = competingCrds.flatMap((rival) => {
-      const competitorNames = listed(rival.status?.acceptedNames);
+      const competitorNames = selectNames(rival.status?.acceptedNames);
       if (!hasPrecedence(rival, definition)) return competitorNames.filter((name) => !acceptedNames.includes(name));
-      return rival.status?.conditions?.length ? competitorNames : listed(rival.spec.names);
+      return rival.status?.conditions?.length ? competitorNames : selectNames(rival.spec.names);
     });
     return new Set(heldNames.flatMap((name) => name || []));
   };

@@ -14,8 +14,8 @@ import { assembleV3Document, makeDocument, swaggerPartOf } from '../openapi/docu
 import { collectSchemas, gvkOf, reference } from '../openapi/schemas.js';
 import { openApiName, type ServedVersion } from './custom-kind.js';
 
-const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
-const listMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta';
+const objectMetaSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
+const listMetaSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta';
 /**
  * These descriptions begin like those of Kubernetes, because programs look for these words in the output of
  * `kubectl explain`.
@@ -45,8 +45,8 @@ export function buildCustomV3Document(
     schemas[`${name}List`] = listSchema(name, kind);
     return { ...kind, schema: name };
   });
-  collectSchemas(cluster, 'v3', objectMeta, schemas);
-  collectSchemas(cluster, 'v3', listMeta, schemas);
+  collectSchemas(cluster, 'v3', objectMetaSchema, schemas);
+  collectSchemas(cluster, 'v3', listMetaSchema, schemas);
   return makeDocument(assembleV3Document(cluster, kinds, schemas));
 }
 
@@ -57,7 +57,7 @@ export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPar
     const name = openApiName(kind.group, kind.version, kind.kind);
     const plain = toV2Schema(schema);
     const properties = isObject(plain.properties) ? plain.properties : {};
-    const metadata = { ...reference('v2', objectMeta), description: metadataDescription };
+    const metadata = { ...reference('v2', objectMetaSchema), description: metadataDescription };
     const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvkOf(kind)] };
     // If properties were listed, clients would reject all other fields.
     definitions[name] = preservesUnknown(schema)
@@ -72,7 +72,7 @@ export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPar
       type: 'object',
       required: ['items'],
       description: `A list of ${kind.kind}.`,
-      properties: { apiVersion, kind: kindField, metadata: reference('v2', listMeta), items },
+      properties: { apiVersion, kind: kindField, metadata: reference('v2', listMetaSchema), items },
       'x-kubernetes-group-version-kind': [{ ...gvkOf(kind), kind: kind.listKind }],
     };
     return { ...kind, schema: name };
@@ -115,7 +115,7 @@ function ref(name: string): object {
 
 function resourceSchema(schema: Schema, kind: KindInfo): object {
   const metadata = {
-    ...ref(objectMeta),
+    ...ref(objectMetaSchema),
     description: metadataDescription,
   };
   return {
@@ -133,7 +133,7 @@ function listSchema(name: string, kind: KindInfo): object {
     properties: {
       apiVersion,
       kind: kindField,
-      metadata: ref(listMeta),
+      metadata: ref(listMetaSchema),
       items: { type: 'array', items: ref(name), description: `Every ${kind.kind} that was found.` },
     },
     'x-kubernetes-group-version-kind': [{ ...gvkOf(kind), kind: kind.listKind }],

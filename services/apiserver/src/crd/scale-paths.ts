@@ -34,9 +34,9 @@ export function scaleOf({ subresources }: CustomResourceDefinitionVersion): Scal
  * Checks that the replica counts and the selector are valid for a Scale object, even if the CRD's schema
  * allows other values.
  */
-export function scaleErrors(paths: ScalePaths, object: KubeObject, isStatus: boolean): FieldError[] {
+export function scaleErrors(paths: ScalePaths, object: KubeObject, isStatusUpdate: boolean): FieldError[] {
   return [
-    ...(isStatus ? [] : valueErrors(object, paths.spec, 'int64')),
+    ...(isStatusUpdate ? [] : valueErrors(object, paths.spec, 'int64')),
     ...valueErrors(object, paths.status, 'int64'),
     ...(paths.selector === undefined ? [] : valueErrors(object, paths.selector, 'string')),
   ];

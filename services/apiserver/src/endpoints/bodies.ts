@@ -23,7 +23,7 @@ import type { ApiCall } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import {
-  invalidPatch,
+  invalidPatchError,
   strategicPatchErrorText,
   validateApplyFields,
   validateObjectFields,
@@ -116,25 +116,25 @@ export function readPatch(request: BodyRequest, parent = request.kind): Patch {
   );
   if (type === 'apply') {
     const intent = decodeApplyPatch(kind, value, scope.world);
-    const isChanged = kind.custom === undefined && isKubeObject(value) && !deepEqual(value, intent);
+    const isChangedByDecoding = kind.custom === undefined && isKubeObject(value) && !deepEqual(value, intent);
     validateApplyFields(call, duplicates, scope);
     return {
       type,
       intent,
-      sent: isChanged ? value : undefined,
+      sent: isChangedByDecoding ? value : undefined,
       force: readBoolean(call.query, 'force'),
     };
   }
   checkPatchShape(type, value);
   const bodyFindings = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
-  const unknownFields = (fields: readonly string[], outcome: unknown) => {
+  const unknownFields = (fields: readonly string[], patchedObject: unknown) => {
     const findings = [...bodyFindings, ...fields.map((field) => `unknown field "${field}"`)];
-    validatePatchFields(call, findings, scope, () => (type === 'strategic' ? value : jsonText(outcome)));
+    validatePatchFields(call, findings, scope, () => (type === 'strategic' ? value : jsonText(patchedObject)));
   };
-  const undecodable = (error: ApiError, outcome: unknown) =>
+  const undecodable = (error: ApiError, patchedObject: unknown) =>
     type === 'strategic'
-      ? invalidPatch(strategicPatchErrorText(error.message), value)
-      : invalidPatch(error.message.replace(/^.*? cannot be handled as a \w+: /, ''), jsonText(outcome));
+      ? invalidPatchError(strategicPatchErrorText(error.message), value)
+      : invalidPatchError(error.message.replace(/^.*? cannot be handled as a \w+: /, ''), jsonText(patchedObject));
   return { type, patch: value, unknownFields, undecodable };
 }
 
@@ -168,17 +168,17 @@ function jsonKindOf(value: unknown): string {
 
 /** Returns the repeated and unknown fields in a JSON patch. Throws 400 for a field of a wrong type. */
 function operationFindings(operations: readonly unknown[], duplicates: readonly string[]): string[] {
-  const mistyped = (value: unknown, target: string) =>
+  const wrongTypeError = (value: unknown, target: string) =>
     statusErrors.badRequest(
       `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,
     );
   const unknown = operations.flatMap((operation, index) => {
     if (operation === null) return [];
-    if (!isObject(operation)) throw mistyped(operation, 'value of type handlers.jsonPatchOp');
+    if (!isObject(operation)) throw wrongTypeError(operation, 'value of type handlers.jsonPatchOp');
     return Object.entries(operation).flatMap(([name, value]) => {
       if (!['op', 'path', 'from', 'value'].includes(name)) return [`unknown field "[${index}].${name}"`];
       if (name === 'value' || value === null || typeof value === 'string') return [];
-      throw mistyped(value, `struct field jsonPatchOp.${name} of type string`);
+      throw wrongTypeError(value, `struct field jsonPatchOp.${name} of type string`);
     });
   });
   return [...duplicates, ...unknown].map((finding) => `json patch ${finding}`);

@@ -28,7 +28,7 @@ export function serveDiscovery(call: ApiCall, path: string, servedVersions: read
   if (rest.length > 0 || (root !== 'api' && root !== 'apis')) return undefined;
   if (group === undefined) return topLevel(call, root, servedVersions);
   if (root === 'api') return version === undefined ? resourceList(call, servedVersions, '', group) : undefined;
-  return version === undefined ? oneGroup(call, group, servedVersions) : resourceList(call, servedVersions, group, version);
+  return version === undefined ? groupReply(call, group, servedVersions) : resourceList(call, servedVersions, group, version);
 }
 
 function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
@@ -56,7 +56,7 @@ function buildApiGroup(group: string, servedVersions: readonly ServedVersion[]) 
   return { name: group, versions, preferredVersion: versions[0] };
 }
 
-function oneGroup(call: ApiCall, group: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
+function groupReply(call: ApiCall, group: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
   if (group === '' || !servedVersions.some((served) => served.group === group)) return undefined;
   return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(group, servedVersions) }, jsonForm);
 }
@@ -70,7 +70,7 @@ function resourceList(
   const servedVersion = servedVersions.find((served) => served.group === group && served.version === version);
   if (servedVersion === undefined || !('kinds' in servedVersion)) return undefined;
   const groupVersion = groupVersionOf(servedVersion);
-  const resources = inOrder(servedVersion.kinds).flatMap((kind) => [
+  const resources = sortKinds(servedVersion.kinds).flatMap((kind) => [
     plainResource(kind),
     ...kind.subresources.map((sub) => plainSubresource(kind, sub)),
   ]);
@@ -81,7 +81,7 @@ function resourceList(
 /**
  * Sorts built-in kinds and their subresources by name. Custom kinds keep the order in which they are given.
  */
-function inOrder(kinds: readonly KindInfo[]): readonly KindInfo[] {
+function sortKinds(kinds: readonly KindInfo[]): readonly KindInfo[] {
   if (kinds.some(({ custom }) => custom !== undefined)) return kinds;
   return kinds
     .map((kind) => ({ ...kind, subresources: kind.subresources.toSorted(compareBy(({ name }) => name)) }))
@@ -142,7 +142,7 @@ function aggregatedListReply(
         .map((served) => ({
           version: served.version,
           freshness: 'isStale' in served && served.isStale ? 'Stale' : 'Current',
-          resources: 'kinds' in served ? inOrder(served.kinds).map(aggregatedResource) : served.resources,
+          resources: 'kinds' in served ? sortKinds(served.kinds).map(aggregatedResource) : served.resources,
         })),
     }));
   const body = {

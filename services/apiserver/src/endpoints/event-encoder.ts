@@ -21,8 +21,8 @@ export function watchType({ type }: AcceptedForm): string {
 }
 
 /** The protobuf message of an object in lists and watches. It is encoded once and shared by all readers. */
-export function messageOfStored(kind: KindInfo, stored: StoredObject): Uint8Array {
-  return stored.message(() => {
+export function cachedProtobufOf(kind: KindInfo, stored: StoredObject): Uint8Array {
+  return stored.protobufMessage(() => {
     const json = stored.writtenJson;
     return (json && transcodeMessage(kind, json)) ?? encodeMessage(stored.peek());
   });
@@ -54,11 +54,11 @@ export class EventEncoder {
     if (form === 'object') return stored.encodedEvent(this.#cacheKey(type), () => this.#encodeProtobufFrame(type, stored));
     if (form === 'partial')
       return stored.encodedEvent(this.#cacheKey(type), () =>
-        this.#encode(type, this.#inRequestedForm(stored.object)),
+        this.#encode(type, this.#toRequestedForm(stored.object)),
       );
     // Not shared: rows contain ages relative to now, and only the first row of a watch
     // contains the column definitions.
-    return this.#encode(type, this.#inRequestedForm(stored.object));
+    return this.#encode(type, this.#toRequestedForm(stored.object));
   }
 
   /** Encodes a DELETED event: the last state of the object, with the revision of its deletion. */
@@ -66,7 +66,7 @@ export class EventEncoder {
     const encode = () => {
       const object = previous.peek();
       const metadata = { ...object.metadata, resourceVersion: String(revision) };
-      return this.#encode('DELETED', this.#inRequestedForm({ ...object, metadata }));
+      return this.#encode('DELETED', this.#toRequestedForm({ ...object, metadata }));
     };
     return this.#form.form === 'table' ? encode() : previous.encodedEvent(this.#cacheKey('DELETED'), encode);
   }
@@ -104,7 +104,7 @@ export class EventEncoder {
   }
 
   #encodeProtobufFrame(type: string, stored: StoredObject): Uint8Array {
-    const message = messageOfStored(this.#kind, stored);
+    const message = cachedProtobufOf(this.#kind, stored);
     return watchFrame(type, wrapInEnvelope(groupVersionOf(this.#kind), this.#kind.kind, message));
   }
 
@@ -117,7 +117,7 @@ export class EventEncoder {
     return { kind: this.#kind.kind, apiVersion: groupVersionOf(this.#kind) };
   }
 
-  #inRequestedForm(object: StoredObject['object']): object {
+  #toRequestedForm(object: StoredObject['object']): object {
     const { form, version } = this.#form;
     if (form === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
     if (form === 'partial') return partialMetadata(object, version);

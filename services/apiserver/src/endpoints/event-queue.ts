@@ -19,7 +19,7 @@ export class EventQueue {
   #wake: (() => void) | undefined;
   #finished = false;
   /** Called after the queue has exceeded a limit and dropped its events. */
-  overflow: () => void = () => {};
+  onOverflow: () => void = () => {};
   /**
    * Fast path: while drain() is idle, each new event is passed here first, and is queued only if this returns
    * false. See `ApiReply.offerChunks`.
@@ -43,7 +43,7 @@ export class EventQueue {
     if (this.#items.length <= queueMax && this.#queuedBytes <= queueBytesMax) return;
     this.#items = [];
     this.#queuedBytes = 0;
-    this.overflow();
+    this.onOverflow();
   }
 
   /** Ends the queue after the waiting events and the optional `finalEvent`. */

@@ -31,7 +31,7 @@ export function validateObjectFields(
 }
 
 /** The error of a patch whose result is not a valid object of its kind. The message quotes `badValue`. */
-export function invalidPatch(why: string, badValue: unknown): ApiError {
+export function invalidPatchError(why: string, badValue: unknown): ApiError {
   const value = typeof badValue === 'string' ? badValue : goText(withoutOrdered(badValue));
   const { reason, field, message } = fieldErrors.invalid('patch', value, why);
   return apiError('Invalid', ` "" is invalid: ${field}: ${message}`, {
@@ -66,7 +66,7 @@ export function validatePatchFields(
   badValue: () => unknown,
 ): void {
   if (warnOrReject(call, findings, scope))
-    throw invalidPatch(`strict decoding error: ${findings.join(', ')}`, badValue());
+    throw invalidPatchError(`strict decoding error: ${findings.join(', ')}`, badValue());
 }
 
 /** `findings` are the duplicate keys in a server-side apply patch. */

@@ -11,7 +11,7 @@ import { protobufList } from './protobuf-list.js';
 const encoder = new TextEncoder();
 const comma = encoder.encode(',');
 const openBrace = encoder.encode('{');
-const opening = encoder.encode(',{');
+const commaOpenBrace = encoder.encode(',{');
 
 interface ListHead {
   readonly apiVersion: string;
@@ -127,7 +127,7 @@ function encodeBuiltInItem({ json }: StoredObject, isFirst: boolean): Uint8Array
   const commaByte = 0x2c;
   const fieldsOffset = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
   return [
-    isFirst ? openBrace : opening,
+    isFirst ? openBrace : commaOpenBrace,
     new Uint8Array(json.buffer, json.byteOffset + fieldsOffset, json.length - fieldsOffset),
   ];
 }
@@ -146,10 +146,10 @@ function jsonWriter(
       tail: ']}\n',
     };
   }
-  const indented = (stored: StoredObject) => jsonText(toItem(stored), 2).replaceAll('\n', '\n    ');
+  const indentedJsonOf = (stored: StoredObject) => jsonText(toItem(stored), 2).replaceAll('\n', '\n    ');
   return {
     head: `${JSON.stringify(head, null, 2).slice(0, -2)},\n  "${key}": [`,
-    item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}\n    ${indented(stored)}`)],
+    item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}\n    ${indentedJsonOf(stored)}`)],
     tail: isEmpty ? ']\n}\n' : '\n  ]\n}\n',
   };
 }

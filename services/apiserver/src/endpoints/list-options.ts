@@ -125,18 +125,18 @@ export function encodeContinue(kind: KindInfo, namespace: string, continuation: 
 }
 
 export function decodeContinue(kind: KindInfo, namespace: string, text: string): Continuation {
-  const invalid = (why: string) =>
+  const invalidTokenError = (why: string) =>
     statusErrors.badRequest(`invalid continue token: continue key is not valid${why}`);
   const wrongAt = text.search(text.length % 4 === 1 ? /[^\w-]|.$/ : /[^\w-]/);
-  if (wrongAt >= 0) throw invalid(`: illegal base64 data at input byte ${wrongAt}`);
+  if (wrongAt >= 0) throw invalidTokenError(`: illegal base64 data at input byte ${wrongAt}`);
   const token = parsedToken(text);
-  if (token === undefined) throw invalid('');
+  if (token === undefined) throw invalidTokenError('');
   const { v, rv, start } = token;
-  if (v !== tokenVersion) throw invalid(': server does not recognize this encoded version');
+  if (v !== tokenVersion) throw invalidTokenError(': server does not recognize this encoded version');
   if (typeof rv !== 'number' || !Number.isSafeInteger(rv) || rv === 0)
-    throw invalid(`: incorrect encoded start resourceVersion (version ${tokenVersion})`);
+    throw invalidTokenError(`: incorrect encoded start resourceVersion (version ${tokenVersion})`);
   if (typeof start !== 'string' || start === '')
-    throw invalid(`: encoded start key empty (version ${tokenVersion})`);
+    throw invalidTokenError(`: encoded start key empty (version ${tokenVersion})`);
   return { revision: rv < 0 ? undefined : rv, after: `${prefixOf(kind, namespace)}${start}` };
 }
 

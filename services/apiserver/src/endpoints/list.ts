@@ -46,11 +46,11 @@ export function selection(
   const hasSelectors = labels.length + fields.length > 0;
   const prefix = namespace === '' ? '' : collectionPrefixText(kind, namespace);
   const suffix = name === '' ? '' : `/${name}`;
-  const matches: ObjectFilter = ({ object }) =>
+  const matchesSelectors: ObjectFilter = ({ object }) =>
     matchesAll(labels, object.metadata.labels) && matchesFields(fields, object, kind.custom !== undefined);
   // The cache decodes an object only if a label or field selector must inspect it.
   const selects: ObjectFilter = (stored) =>
-    stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!hasSelectors || matches(stored));
+    stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!hasSelectors || matchesSelectors(stored));
   return { selects, hasSelectors };
 }
 

@@ -236,7 +236,7 @@ export function taggedReply(
   const headers: Record<string, string> = { 'cache-control': 'public', ...response.headers, etag };
   const clientEtags = (call.headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
   if (!clientEtags.includes(etag)) return { ...response, headers };
-  const { 'content-type': _none, ...rest } = headers;
+  const { 'content-type': _contentType, ...rest } = headers;
   return { code: 304, headers: rest, body: new Uint8Array(0) };
 }
 
@@ -261,7 +261,7 @@ export function assertBodyType(call: ApiCall, kind: KindInfo): void {
 }
 
 /** Parses the body, such as DeleteOptions. Returns an empty object if there is none. */
-export function optionalBody(call: ApiCall): Record<string, unknown> {
+export function parseOptionalBody(call: ApiCall): Record<string, unknown> {
   if (call.body.byteLength === 0) return {};
   const { value } = parseBody(call);
   if (!isObject(value)) throw statusErrors.badRequest('the body must be an object');

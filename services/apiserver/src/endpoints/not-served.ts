@@ -3,11 +3,11 @@ import type { ApiCall, ApiReply } from '../request/contract.js';
 import { jsonForm, reply, textReply } from './negotiate.js';
 
 /** The response for an unknown path: a Status below /api and built-in groups, and plain text elsewhere. */
-export function notServed(cluster: Versioned, call: ApiCall): ApiReply {
+export function notFoundReply(cluster: Versioned, call: ApiCall): ApiReply {
   const [, root, groupName] = call.path.split('/');
-  const isResource =
+  const isBuiltInApiPath =
     root === 'api' || (root === 'apis' && groupVersions(cluster).some(({ group }) => group === groupName));
-  if (!isResource) return textReply(404, '404 page not found\n');
+  if (!isBuiltInApiPath) return textReply(404, '404 page not found\n');
   const status = {
     kind: 'Status',
     apiVersion: 'v1',

@@ -34,7 +34,7 @@ import {
   checkPartialForm,
   includeObjectOf,
   kindReply,
-  optionalBody,
+  parseOptionalBody,
   reply,
 } from './negotiate.js';
 import { approvalAspect, finalizeAspect } from './subresources/object-aspects.js';
@@ -131,7 +131,7 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
 
 /** A dry run of a deletion can also be requested in its body. */
 function deletionScope({ scope, call }: ObjectCall): RequestScope {
-  const { dryRun } = optionalBody(call);
+  const { dryRun } = parseOptionalBody(call);
   if (!Array.isArray(dryRun) || dryRun.length === 0) return scope;
   if (dryRun.every((value) => value === 'All')) return { ...scope, dryRun: true };
   const error = fieldErrors.notSupported('dryRun', dryRun, ['All']);
@@ -207,7 +207,7 @@ function readDeleteOptions(call: ApiCall): DeleteOptions {
 /** Reads DeleteOptions from the body. Query parameters are used only if there is no body. */
 function sentDeleteOptions(call: ApiCall): Record<string, unknown> {
   if (call.body.byteLength > 0)
-    return decodeAs(deleteOptionsType, optionalBody(call), 'DeleteOptions').object;
+    return decodeAs(deleteOptionsType, parseOptionalBody(call), 'DeleteOptions').object;
   const { query } = call;
   return {
     gracePeriodSeconds: readInteger(query, 'gracePeriodSeconds'),
@@ -225,8 +225,8 @@ function legacyPropagationPolicy({ orphanDependents: shouldOrphan }: Record<stri
 
 export function parseDeleteOptions(body: Record<string, unknown>): DeleteOptions {
   const graceSeconds = body.gracePeriodSeconds ?? undefined;
-  const [explicitPolicy, older] = [body.propagationPolicy ?? undefined, legacyPropagationPolicy(body)];
-  const policy = explicitPolicy ?? older;
+  const [explicitPolicy, legacyPolicy] = [body.propagationPolicy ?? undefined, legacyPropagationPolicy(body)];
+  const policy = explicitPolicy ?? legacyPolicy;
   if (graceSeconds !== undefined && !Number.isInteger(graceSeconds))
     throw statusErrors.badRequest('gracePeriodSeconds: must be an integer');
   const propagationPolicy = (['Orphan', 'Background', 'Foreground'] as const).find(
@@ -234,7 +234,7 @@ export function parseDeleteOptions(body: Record<string, unknown>): DeleteOptions
   );
   const invalidOptionsError = (error: FieldError) =>
     statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [error]);
-  if (explicitPolicy !== undefined && older !== undefined)
+  if (explicitPolicy !== undefined && legacyPolicy !== undefined)
     throw invalidOptionsError(
       fieldErrors.invalid(
         'propagationPolicy',

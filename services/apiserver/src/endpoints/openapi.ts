@@ -8,7 +8,7 @@ import { taggedReply } from './negotiate.js';
  * undefined for other paths. `getDocuments` is called only for these paths, because it builds the documents of
  * custom resources.
  */
-export async function openApi(
+export async function serveOpenApi(
   call: ApiCall,
   path: string,
   turn: Turn,
@@ -17,7 +17,7 @@ export async function openApi(
   if (!path.startsWith('/openapi/')) return undefined;
   const documents = getDocuments();
   if (path === '/openapi/v2') return v2(call, turn, documents);
-  if (path === '/openapi/v3' || path === '/openapi/v3/') return index(call, turn, documents);
+  if (path === '/openapi/v3' || path === '/openapi/v3/') return v3IndexReply(call, turn, documents);
   if (!path.startsWith('/openapi/v3/')) return undefined;
   const document = await documents.v3(path.slice('/openapi/v3/'.length), turn);
   if (document === undefined) return undefined;
@@ -36,7 +36,7 @@ export async function openApi(
   return taggedReply(call, { code: 200, headers, body }, hash);
 }
 
-async function index(call: ApiCall, turn: Turn, documents: Documents): Promise<ApiReply> {
+async function v3IndexReply(call: ApiCall, turn: Turn, documents: Documents): Promise<ApiReply> {
   const paths: Record<string, { readonly serverRelativeURL: string }> = {};
   for (const name of documents.names) {
     const hash = (await documents.v3(name, turn))?.hash ?? '';

@@ -1,10 +1,10 @@
 import { groupVersionOf } from '@kubelab/api';
 import { partialMetadata } from '../printers/partial.js';
-import { encodeMessage, itemPrefix, listFrame } from '../protobuf/encode.js';
+import { encodeMessage, itemPrefix, encodeListFrame } from '../protobuf/encode.js';
 import type { ApiReply, StreamChunk } from '../request/contract.js';
 import { Pace } from '../storage/pace.js';
 import type { StoredObject } from '../storage/stored-object.js';
-import { messageOfStored } from './event-encoder.js';
+import { cachedProtobufOf } from './event-encoder.js';
 import { type ListContext, pieceBytes } from './list-context.js';
 
 /**
@@ -24,13 +24,13 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
   for (const stored of page) {
     const message = partial
       ? encodeMessage(partialMetadata(stored.object, form.version))
-      : messageOfStored(kind, stored);
+      : cachedProtobufOf(kind, stored);
     const prefix = itemPrefix(listHead.apiVersion, message.byteLength);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;
     if (pace.isUsedUp) await pace.pause();
   }
-  const { head, tail } = listFrame(listHead, itemsBytes);
+  const { head, tail } = encodeListFrame(listHead, itemsBytes);
   const headers = { 'content-type': form.type };
   if (itemsBytes > pieceBytes)
     return { code: 200, headers, body: pieces(context, [head, ...items, tail]), finite: true };

@@ -23,24 +23,24 @@ export function reviewSelectors({
   fieldSelector: fields = {},
   labelSelector: labels = {},
 }: ResourceAttributes): ReviewSelectors {
-  const ofFields =
+  const fieldRequirements =
     fields.requirements?.map(({ key, operator, values: [value, ...extraValues] = [] }) =>
       ['In', 'NotIn'].includes(operator) && value !== undefined && extraValues.length === 0
         ? { field: key, equal: operator === 'In', value }
         : undefined,
     ) ?? parsed(parseFieldSelector, fields.rawSelector);
-  const ofLabels =
+  const labelRequirements =
     labels.requirements?.map(({ operator }) =>
       ['In', 'NotIn', 'Exists', 'DoesNotExist'].find((known) => known === operator),
     ) ?? parsed(parseLabelSelector, labels.rawSelector);
-  const errors = Object.entries<readonly unknown[]>({ fieldSelector: ofFields, labelSelector: ofLabels })
+  const errors = Object.entries<readonly unknown[]>({ fieldSelector: fieldRequirements, labelSelector: labelRequirements })
     .filter(([, requirements]) => requirements.includes(undefined))
     .map(
       ([name, requirements]) =>
         `spec.resourceAttributes.${name} ${requirements.some(Boolean) ? 'partially ' : ''}ignored due to parse error`,
     );
   return {
-    fieldSelector: ofFields.flatMap((requirement) => requirement ?? []),
+    fieldSelector: fieldRequirements.flatMap((requirement) => requirement ?? []),
     evaluationError: errors.join('; '),
   };
 }

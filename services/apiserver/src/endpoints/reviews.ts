@@ -85,7 +85,7 @@ const handlers: Readonly<
       ...attributeErrors(spec),
       ...subjectErrors(spec),
       ...metadataErrors(metadata, 'must be empty except for namespace'),
-      ...localErrors(spec, namespaceOf(call)),
+      ...localReviewErrors(spec, namespaceOf(call)),
     ]);
     return reviewAccess(authorizer, subjectOf(spec), spec);
   },
@@ -213,7 +213,7 @@ function subjectErrors(spec: Spec): FieldError[] {
   return [fieldErrors.invalid('spec.user', name, 'at least one of user or group must be specified')];
 }
 
-function localErrors(spec: Spec, namespace: string): FieldError[] {
+function localReviewErrors(spec: Spec, namespace: string): FieldError[] {
   const resource = isObject(spec.resourceAttributes) ? spec.resourceAttributes : undefined;
   if (resource === undefined)
     return [

@@ -11,8 +11,8 @@ const itemCharactersMax = 256;
  */
 export function warningHeader(warnings: readonly string[]): string | undefined {
   const texts = [...new Set(warnings)].filter((text) => text !== '' && !/\p{Cc}/u.test(text));
-  const isLong = texts.reduce((sum, text) => sum + [...text].length, 0) > totalCharactersMax;
-  const includedTexts = isLong ? withinTotal(texts) : texts;
+  const exceedsLimit = texts.reduce((sum, text) => sum + [...text].length, 0) > totalCharactersMax;
+  const includedTexts = exceedsLimit ? withinTotal(texts) : texts;
   if (includedTexts.length === 0) return undefined;
   const quoted = includedTexts.map((text) => `299 - "${text.replace(/["\\]/g, '\\$&')}"`);
   return encodeHeaderValue(quoted.join(', '));

@@ -17,9 +17,9 @@ import { watchSelection } from './watch-selection.js';
 
 const bookmarkEveryMs = 60_000;
 const timeoutSecondsDefault = 1_800;
-const initialEventsEnd = 'k8s.io/initial-events-end';
+const initialEventsEndAnnotation = 'k8s.io/initial-events-end';
 /** Number of objects of the initial state that are encoded before yielding to the event loop. */
-const initialPerTurn = 100;
+const initialEventsPerYield = 100;
 /**
  * Only this many watchers of one change get a span, and the others get the trace context of the write. A
  * change with thousands of watchers would otherwise push all other traces out of the buffer.
@@ -79,7 +79,7 @@ interface WatchStart {
   readonly cache: WatchCache;
   /** The watch reports changes after this revision. */
   readonly startRevision: number;
-  readonly initial: readonly StoredObject[];
+  readonly initialObjects: readonly StoredObject[];
 }
 
 async function resolveStart(
@@ -97,11 +97,11 @@ async function resolveStart(
   else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
   const staleRevision = stale?.staleRevision(cache);
   const past = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
-  if (staleRevision !== undefined && past !== undefined) return { cache, startRevision: staleRevision, initial: past };
-  if (sendsInitialState) return { cache, startRevision: cache.revision, initial: cache.all() };
+  if (staleRevision !== undefined && past !== undefined) return { cache, startRevision: staleRevision, initialObjects: past };
+  if (sendsInitialState) return { cache, startRevision: cache.revision, initialObjects: cache.all() };
   const startRevision = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
   cache.assertRetained(startRevision);
-  return { cache, startRevision, initial: [] };
+  return { cache, startRevision, initialObjects: [] };
 }
 
 interface ActiveWatch extends WatchStart {
@@ -115,8 +115,8 @@ function startStream(
   call: ApiCall,
   options: ListOptions,
   activeWatch: ActiveWatch,
-): Pick<ApiReply, 'body' | 'offerChunks'> {
-  const { cache, startRevision, initial, selects, encoder } = activeWatch;
+): Pick<ApiReply, 'body' | 'setChunkSink'> {
+  const { cache, startRevision, initialObjects, selects, encoder } = activeWatch;
   const { allowWatchBookmarks: allowsBookmarks, sendInitialEvents } = options;
   const { world, storage } = dependencies;
   const queue = new EventQueue();
@@ -158,18 +158,18 @@ function startStream(
   };
   call.signal.addEventListener('abort', stopWatch, { once: true });
   if (call.signal.aborted) stopWatch();
-  queue.overflow = () => {
+  queue.onOverflow = () => {
     const why = `the watcher is too slow: more than ${queueMax} events are pending; start a new watch`;
     queue.finish(encoder.encodeError(statusErrors.expired(why)));
   };
   const initialEventsBookmark =
     sendInitialEvents === true && allowsBookmarks
-      ? encoder.encodeBookmark(startRevision, { [initialEventsEnd]: 'true' })
+      ? encoder.encodeBookmark(startRevision, { [initialEventsEndAnnotation]: 'true' })
       : undefined;
-  const initialChunks = initialEvents(initial, activeWatch, storage.beginWork());
+  const initialChunks = initialEvents(initialObjects, activeWatch, storage.beginWork());
   return {
     body: streamBody(initialChunks, initialEventsBookmark, queue, stopWatch),
-    offerChunks: (take) => {
+    setChunkSink: (take) => {
       queue.take = take;
     },
   };
@@ -208,7 +208,7 @@ async function* initialEvents(
   turn: () => Promise<void>,
 ): AsyncGenerator<StreamChunk> {
   for (const [index, stored] of initial.entries()) {
-    if ((index + 1) % initialPerTurn === 0) await turn();
+    if ((index + 1) % initialEventsPerYield === 0) await turn();
     if (selects(stored)) yield { bytes: encoder.encodeChange('ADDED', stored), trace: stored.trace };
   }
 }

@@ -3,7 +3,7 @@ import type { ApiCall } from '../request/contract.js';
 import { contentTypeOf } from './negotiate.js';
 
 const managerBytesMax = 128;
-const kinds: Readonly<Record<string, string>> = {
+const optionKinds: Readonly<Record<string, string>> = {
   POST: 'CreateOptions',
   PUT: 'UpdateOptions',
   PATCH: 'PatchOptions',
@@ -18,7 +18,7 @@ const validations = ['', 'Ignore', 'Strict', 'Warn'];
  * UpdateOptions and so on. Throws Invalid (422).
  */
 export function checkWriteOptions(call: ApiCall): void {
-  const kind = kinds[call.method];
+  const kind = optionKinds[call.method];
   if (kind === undefined) return;
   const errors =
     kind === 'DeleteOptions' ? dryRunErrors(call) : [...patchErrors(call), ...commonErrors(call)];
@@ -35,10 +35,10 @@ export function managerOf({ headers, query }: ApiCall): string {
   const [agent = ''] = (headers['user-agent'] ?? 'unknown').split('/', 1);
   if (agent.length <= managerBytesMax && /^[ -~]*$/.test(agent)) return agent;
   let [name, bytes] = ['', 0];
-  for (const letter of agent) {
-    bytes += Buffer.byteLength(letter);
+  for (const character of agent) {
+    bytes += Buffer.byteLength(character);
     if (bytes > managerBytesMax) break;
-    if (printable.test(letter)) name += letter;
+    if (printable.test(character)) name += character;
   }
   return name;
 }
@@ -87,14 +87,14 @@ function commonErrors(call: ApiCall): FieldError[] {
 
 function unprintable(manager: string): FieldError[] {
   let position = 0;
-  for (const letter of manager) {
-    if (!printable.test(letter)) {
-      const code = (letter.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
+  for (const character of manager) {
+    if (!printable.test(character)) {
+      const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
       const why = `invalid character U+${code} (at position ${position})`;
       const message = `Invalid value: ${JSON.stringify(manager)}: ${why}`;
       return [{ reason: 'FieldValueInvalid', field: 'fieldManager', message }];
     }
-    position += Buffer.byteLength(letter);
+    position += Buffer.byteLength(character);
   }
   return [];
 }

@@ -31,8 +31,8 @@ export class ActiveFault {
   readonly shared: SharedCount | undefined;
   readonly warnings = new Set<string>();
   readonly #telemetry: Telemetry;
-  readonly #listeners = new Set<() => void>();
-  #matches = 0;
+  readonly #healListeners = new Set<() => void>();
+  #matchCount = 0;
   #hitCount = 0;
   #isHealed = false;
 
@@ -52,20 +52,20 @@ export class ActiveFault {
    * Counts a match, and returns whether it is hit. The result is a promise only if the shared counter must be
    * incremented.
    */
-  match(call: ApiCall, request: ObservedRequest): boolean | Promise<boolean> {
+  countMatch(call: ApiCall, request: ObservedRequest): boolean | Promise<boolean> {
     const { skip = 0, count } = this.fault;
     const decideHit = (matchNumber: number | undefined) => {
       if (matchNumber === undefined || this.#isHealed) return false;
-      this.#matches = Math.max(this.#matches, matchNumber);
+      this.#matchCount = Math.max(this.#matchCount, matchNumber);
       const isHit = matchNumber > skip && (count === undefined || matchNumber <= skip + count);
       if (isHit) this.#recordHit(call, request);
       return isHit;
     };
     // After `skip` plus `count` matches, every further match has the same outcome, so the shared counter is
     // no longer needed.
-    const isSettled = this.#matches >= skip + (count ?? 0);
+    const isSettled = this.#matchCount >= skip + (count ?? 0);
     return this.shared === undefined || isSettled
-      ? decideHit(this.#matches + 1)
+      ? decideHit(this.#matchCount + 1)
       : this.shared.increment().then(decideHit);
   }
 
@@ -75,14 +75,14 @@ export class ActiveFault {
    */
   onHeal(listener: () => void): () => void {
     if (this.#isHealed) listener();
-    else this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    else this.#healListeners.add(listener);
+    return () => void this.#healListeners.delete(listener);
   }
 
   heal(): void {
     this.#isHealed = true;
-    for (const listener of this.#listeners) listener();
-    this.#listeners.clear();
+    for (const listener of this.#healListeners) listener();
+    this.#healListeners.clear();
   }
 
   #recordHit({ user, path, trace }: ApiCall, { verb }: ObservedRequest): void {

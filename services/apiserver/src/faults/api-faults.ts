@@ -12,7 +12,7 @@ import { ActiveFault } from './active-fault.js';
 import type { ApiFaultControl, ApiFaultHandle, ClientObserver, ObservedRequest } from './contract.js';
 import { FaultyRequest } from './faulty-request.js';
 import { FaultyWatch } from './faulty-watch.js';
-import { observedRequest } from './observed.js';
+import { describeRequest } from './observed.js';
 import { selectsResource } from './selection.js';
 import { SharedCount } from './shared-count.js';
 
@@ -64,10 +64,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     this.#managedFaults = faults.map((desiredFault) => {
       const existingFault = this.#faults.get(desiredFault.id);
       if (existingFault !== undefined) return existingFault;
-      const isCounted = (desiredFault.fault.skip ?? desiredFault.fault.count) !== undefined;
+      const needsCounter = (desiredFault.fault.skip ?? desiredFault.fault.count) !== undefined;
       return this.#activate(
         desiredFault,
-        isCounted ? new SharedCount(this.#storage.store, log, desiredFault) : undefined,
+        needsCounter ? new SharedCount(this.#storage.store, log, desiredFault) : undefined,
       );
     });
   }
@@ -91,7 +91,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     if (!info.resource || (this.#faults.size === 0 && !this.#observers.has(call.user.name))) return undefined;
     const { world } = this.#context;
     const dependencies = { world, faults: this.#faults, observers: this.#observers, delayedRequests: this.#delayedRequests };
-    return new FaultyRequest(dependencies, call, observedRequest(call, info));
+    return new FaultyRequest(dependencies, call, describeRequest(call, info));
   }
 
   /**
@@ -110,14 +110,14 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
       call,
       outlet,
       getRequest: () => {
-        request ??= observedRequest(call, info);
+        request ??= describeRequest(call, info);
         return request;
       },
-      observers: () => this.#observers.get(call.user.name),
+      getObservers: () => this.#observers.get(call.user.name),
       onClose: () => this.#watches.delete(watch),
     });
     this.#watches.add(watch);
-    for (const activeFault of this.#faults.values()) watch.offer(activeFault);
+    for (const activeFault of this.#faults.values()) watch.considerFault(activeFault);
     return watch;
   }
 
@@ -127,7 +127,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     const activeFault = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
     this.#removals.get(id)?.cancel();
     this.#faults.set(id, activeFault);
-    for (const watch of this.#watches) watch.offer(activeFault);
+    for (const watch of this.#watches) watch.considerFault(activeFault);
     return activeFault;
   }
 
@@ -145,17 +145,17 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   #createHandle(activeFault: ActiveFault): ApiFaultHandle {
-    const kinds = () => this.#customResources.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
-    const isAhead = () => activeFault.staleRevision > this.#storage.cache(namespaceKind).revision;
+    const listKinds = () => this.#customResources.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
+    const isFutureRevision = () => activeFault.staleRevision > this.#storage.cache(namespaceKind).revision;
     return {
       id: activeFault.id,
       get hits() {
         return activeFault.hits;
       },
       get warnings() {
-        if (isAhead())
+        if (isFutureRevision())
           return [`lists are current until the store has passed revision ${activeFault.staleRevision}`];
-        return [...(activeFault.hits === 0 ? resourceWarnings(activeFault.fault, kinds()) : []), ...activeFault.warnings];
+        return [...(activeFault.hits === 0 ? resourceWarnings(activeFault.fault, listKinds()) : []), ...activeFault.warnings];
       },
       heal: () => this.#heal(activeFault),
     };

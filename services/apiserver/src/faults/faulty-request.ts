@@ -8,7 +8,7 @@ import { readTimeoutMs } from '../request/request-timeout.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { ActiveFault } from './active-fault.js';
 import type { ClientObserver, ObservedRequest } from './contract.js';
-import { observedResponse } from './observed.js';
+import { describeResponse } from './observed.js';
 import { selectsObject, selectsRequest } from './selection.js';
 
 /** Limit of requests that wait because of `delay`. Further ones get 429. */
@@ -40,8 +40,8 @@ export class FaultyRequest {
   /** Called before the request is applied. Rejects with an ApiError if a fault fails the request. */
   async beforeRequest(): Promise<void> {
     for (const observer of this.#observers) observer.onRequest?.(this.request);
-    for (const activeFault of this.#matching('delay'))
-      if (await activeFault.match(this.#call, this.request)) await this.#delay(activeFault);
+    for (const activeFault of this.#matchingFaults('delay'))
+      if (await activeFault.countMatch(this.#call, this.request)) await this.#delay(activeFault);
     const failFault = await this.#findFirstHit('fail');
     if (failFault !== undefined) throw injectedError(failFault, this.request);
     if (this.request.allowsStale) this.#stale = await this.#findFirstHit('staleList');
@@ -49,12 +49,12 @@ export class FaultyRequest {
   }
 
   async #matchConsistentRead(): Promise<void> {
-    for (const activeFault of this.#matching('staleList')) {
+    for (const activeFault of this.#matchingFaults('staleList')) {
       if (!activeFault.fault.anyVersion)
         activeFault.warnings.add(
           'reads without a resourceVersion were not affected: Kubernetes answers them with the latest state',
         );
-      else if (this.#stale === undefined && (await activeFault.match(this.#call, this.request)))
+      else if (this.#stale === undefined && (await activeFault.countMatch(this.#call, this.request)))
         this.#stale = activeFault;
     }
   }
@@ -75,7 +75,7 @@ export class FaultyRequest {
   async beforeResponse(response: ApiReply): Promise<ApiReply> {
     let isLost = false;
     for (const observer of this.#observers)
-      if ((await observer.onResponse?.(this.request, observedResponse(this.#call, response))) === 'lose')
+      if ((await observer.onResponse?.(this.request, describeResponse(this.#call, response))) === 'lose')
         isLost = true;
     isLost ||= response.code < 400 && (await this.#findFirstHit('loseAnswer')) !== undefined;
     if (!isLost) return response;
@@ -88,7 +88,7 @@ export class FaultyRequest {
     return this.#dependencies.observers.get(this.#call.user.name) ?? [];
   }
 
-  #matching(effect: ApiEffect): ActiveFault[] {
+  #matchingFaults(effect: ApiEffect): ActiveFault[] {
     return [...this.#dependencies.faults.values()].filter(
       ({ fault }) =>
         fault.effect === effect &&
@@ -98,8 +98,8 @@ export class FaultyRequest {
   }
 
   async #findFirstHit(effect: ApiEffect): Promise<ActiveFault | undefined> {
-    for (const activeFault of this.#matching(effect))
-      if (await activeFault.match(this.#call, this.request)) return activeFault;
+    for (const activeFault of this.#matchingFaults(effect))
+      if (await activeFault.countMatch(this.#call, this.request)) return activeFault;
     return undefined;
   }
 
@@ -117,12 +117,12 @@ export class FaultyRequest {
     delayedRequests.add(this);
     const mayProceed = await new Promise<boolean>((resolve) => {
       const timer = world.timers.setTimeout(() => resolve(waitMs === delayMs), waitMs);
-      const leave = () => resolve(false);
-      if (signal.aborted) leave();
-      signal.addEventListener('abort', leave);
+      const onAbort = () => resolve(false);
+      if (signal.aborted) onAbort();
+      signal.addEventListener('abort', onAbort);
       cleanups.push(
         () => timer.cancel(),
-        () => signal.removeEventListener('abort', leave),
+        () => signal.removeEventListener('abort', onAbort),
         activeFault.onHeal(() => resolve(true)),
       );
     });

@@ -10,7 +10,7 @@ export interface FaultyWatchOptions {
   readonly world: World;
   readonly call: ApiCall;
   readonly getRequest: () => ObservedRequest;
-  readonly observers: () => readonly ClientObserver[] | undefined;
+  readonly getObservers: () => readonly ClientObserver[] | undefined;
   readonly outlet: WatchOutlet;
   readonly onClose: () => void;
 }
@@ -47,13 +47,13 @@ export class FaultyWatch implements WatchGate {
   }
 
   /** Called once for each fault that is active during the watch. */
-  offer(activeFault: ActiveFault): void {
+  considerFault(activeFault: ActiveFault): void {
     const { fault } = activeFault;
     if (fault.effect !== 'holdWatch' && fault.effect !== 'lagWatch') return;
     const request = this.#options.getRequest();
     if (!selectsRequest(fault, this.#options.call, request)) return;
     if (selectsObject(fault, request)) {
-      this.#match(activeFault);
+      this.#applyIfHit(activeFault);
       return;
     }
     this.#armedFaults.push(activeFault);
@@ -62,7 +62,7 @@ export class FaultyWatch implements WatchGate {
 
   change(change: WatchChange): void {
     const { outlet, getRequest } = this.#options;
-    const observers = this.#options.observers();
+    const observers = this.#options.getObservers();
     if (this.#isClosed) return;
     if (observers === undefined && this.#armedFaults.length === 0 && this.#isUnaffected) {
       outlet.send(change);
@@ -74,11 +74,11 @@ export class FaultyWatch implements WatchGate {
     for (const activeFault of this.#armedFaults) {
       if (!selectsObject(activeFault.fault, event.object.metadata)) continue;
       this.#disarm(activeFault);
-      this.#match(activeFault);
+      this.#applyIfHit(activeFault);
     }
     this.#enqueue(stored.bytes, () => {
       outlet.send(change);
-      for (const observer of this.#options.observers() ?? []) observer.onDelivered?.(getRequest(), event);
+      for (const observer of this.#options.getObservers() ?? []) observer.onDelivered?.(getRequest(), event);
     });
   }
 
@@ -114,8 +114,8 @@ export class FaultyWatch implements WatchGate {
     this.#cleanups.add(activeFault.onHeal(listener));
   }
 
-  #match(activeFault: ActiveFault): void {
-    const decision = activeFault.match(this.#options.call, this.#options.getRequest());
+  #applyIfHit(activeFault: ActiveFault): void {
+    const decision = activeFault.countMatch(this.#options.call, this.#options.getRequest());
     if (decision === true) this.#applyFault(activeFault);
     if (typeof decision === 'boolean') return;
     this.#undecided += 1;

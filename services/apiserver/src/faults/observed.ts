@@ -6,7 +6,7 @@ import type { ResourceInfo } from '../request/request-info.js';
 import type { ObservedRequest, ObservedResponse } from './contract.js';
 
 /** Summarizes a request for fault matching and for ClientObservers. The body must already have been read. */
-export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequest {
+export function describeRequest(call: ApiCall, info: ResourceInfo): ObservedRequest {
   const { verb, group, version, subresource, namespace } = info;
   const bodyMetadata = verb === 'create' && info.name === '' ? parseObject(call)?.metadata : undefined;
   const isCollectionRead = verb === 'list' || verb === 'watch';
@@ -21,24 +21,24 @@ export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequ
     generateName: textOf(bodyMetadata?.generateName),
     resourceVersion: call.query.resourceVersion?.[0] ?? '',
     allowsStale:
-      isCollectionRead && ifValid(() => allowsStale(readListOptions(call.query, verb), verb)) === true,
+      isCollectionRead && tryParse(() => allowsStale(readListOptions(call.query, verb), verb)) === true,
     dryRun: call.query.dryRun !== undefined,
   };
 }
 
-export function observedResponse(call: ApiCall, { code, headers, body }: ApiReply): ObservedResponse {
-  const isWritten = code < 300 && call.method !== 'GET' && body instanceof Uint8Array;
-  const object = isWritten ? parseObject({ ...call, headers, body }) : undefined;
+export function describeResponse(call: ApiCall, { code, headers, body }: ApiReply): ObservedResponse {
+  const isSuccessfulWrite = code < 300 && call.method !== 'GET' && body instanceof Uint8Array;
+  const object = isSuccessfulWrite ? parseObject({ ...call, headers, body }) : undefined;
   return { code, object: textOf(object?.metadata.name) === '' ? undefined : object };
 }
 
 function selectedName({ query }: ApiCall): string {
-  const fields = ifValid(() => parseFieldSelector(query.fieldSelector?.[0] ?? ''));
+  const fields = tryParse(() => parseFieldSelector(query.fieldSelector?.[0] ?? ''));
   return fields?.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
 }
 
 function parseObject(call: ApiCall): KubeObject | undefined {
-  const value = ifValid(() => parseBody(call).value);
+  const value = tryParse(() => parseBody(call).value);
   return hasMetadata(value) ? value : undefined;
 }
 
@@ -51,7 +51,7 @@ function textOf(value: unknown): string {
 }
 
 /** Ignores invalid input. The endpoint parses it again, and reports the errors to the client. */
-function ifValid<T>(read: () => T): T | undefined {
+function tryParse<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {

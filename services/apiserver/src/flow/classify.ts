@@ -46,7 +46,7 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
     if (cached !== undefined) return cached;
     const candidates = this.#sorted.flatMap((candidate) => {
       const rules = (candidate.schema.spec?.rules ?? []).filter(({ subjects }) =>
-        subjects.some((subject) => isSubject(subject, user)),
+        subjects.some((subject) => matchesSubject(subject, user)),
       );
       return rules.length === 0 ? [] : [{ schema: candidate, rules }];
     });
@@ -56,7 +56,7 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
   }
 }
 
-function isSubject(
+function matchesSubject(
   { kind, user, group, serviceAccount }: FlowcontrolSubject,
   { name, groups }: UserInfo,
 ): boolean {

@@ -14,7 +14,7 @@ export interface LevelLimits {
 }
 
 /** Divides the server's seats by the levels' shares. */
-export function limitsOf(
+export function computeLimits(
   levels: readonly PriorityLevelConfiguration[],
   seats: number,
 ): Map<string, LevelLimits> {
@@ -25,10 +25,10 @@ export function limitsOf(
     levels.map((level) => {
       const { exempt, limited } = level.spec ?? {};
       const nominal = sum === 0 ? 0 : Math.ceil((seats * sharesOf(level)) / sum);
-      const lendable = Math.round((nominal * ((limited ?? exempt)?.lendablePercent ?? 0)) / 100);
+      const lendableSeats = Math.round((nominal * ((limited ?? exempt)?.lendablePercent ?? 0)) / 100);
       const borrowingPercent = limited?.borrowingLimitPercent;
       const upper = borrowingPercent === undefined ? seats : nominal + Math.round((nominal * borrowingPercent) / 100);
-      return [level.metadata.name, { nominal, lower: nominal - lendable, upper }];
+      return [level.metadata.name, { nominal, lower: nominal - lendableSeats, upper }];
     }),
   );
 }
@@ -46,11 +46,11 @@ export interface Demand extends LevelLimits {
  */
 export function rebalanceSeats(demands: ReadonlyMap<string, Demand>, seats: number): Map<string, number> {
   const bounds = [...demands].map(([name, { nominal, lower, upper, peak, smoothed }]) => {
-    const least = Math.max(lower, Math.min(nominal, peak));
-    return { name, least, upper: Math.max(least, upper), target: Math.max(1, least, smoothed) };
+    const minimum = Math.max(lower, Math.min(nominal, peak));
+    return { name, least: minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
   });
   const seatsAt = (proportion: number) =>
-    bounds.map(({ least, upper, target }) => Math.min(upper, Math.max(least, proportion * target)));
+    bounds.map(({ least: minimum, upper, target }) => Math.min(upper, Math.max(minimum, proportion * target)));
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
   // Binary search for the largest proportion whose allocations fit into `seats`.
   let [low, high] = [0, Math.max(1, seats)];

@@ -13,8 +13,8 @@ export function flowSchemaStatusController(
   apiObjects: ApiObjects,
 ): CheckOnChange {
   const { world, storage } = dependencies;
-  const updateCondition = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
-    const allConditions = withDangling(schema, levels, world.clock.nowMs());
+  const updateCondition = async (schema: FlowSchema, levelNames: ReadonlySet<string>) => {
+    const allConditions = withDangling(schema, levelNames, world.clock.nowMs());
     if (deepEqual(allConditions, schema.status?.conditions)) return;
     const conditions = allConditions.filter(({ type }) => type === 'Dangling');
     await applyStatus(
@@ -42,12 +42,12 @@ export function flowSchemaStatusController(
 
 function withDangling(
   { spec, status }: FlowSchema,
-  levels: ReadonlySet<string>,
+  levelNames: ReadonlySet<string>,
   nowMs: number,
 ): FlowSchemaCondition[] {
   const { name = '' } = spec?.priorityLevelConfiguration ?? {};
   const messagePrefix = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(name)}`;
-  const condition = levels.has(name)
+  const condition = levelNames.has(name)
     ? { status: 'False', reason: 'Found', message: `${messagePrefix} and it exists` }
     : { status: 'True', reason: 'NotFound', message: `${messagePrefix} but there is no such object` };
   return withCondition(status?.conditions, { type: 'Dangling', ...condition }, nowMs);

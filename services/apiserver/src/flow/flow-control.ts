@@ -8,7 +8,7 @@ import type { UserInfo } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
 import type { Storage } from '../storage/storage.js';
 import { Classifier, distinguisherOf } from './classify.js';
-import { rebalanceSeats, type Demand, type LevelLimits, limitsOf } from './concurrency.js';
+import { rebalanceSeats, type Demand, type LevelLimits, computeLimits } from './concurrency.js';
 import { type LevelObserver, PriorityLevel, type Release } from './priority-level.js';
 import { seatsOf } from './seats.js';
 
@@ -57,7 +57,7 @@ const defaultConfig = {
 export class FlowControl {
   readonly #world: World;
   readonly #storage: Storage;
-  readonly #observer: (level: string) => LevelObserver;
+  readonly #createObserver: (level: string) => LevelObserver;
   readonly #levels = new Map<string, PriorityLevel>();
   #limits = new Map<string, LevelLimits>();
   #flows: readonly Flow[] = [];
@@ -68,10 +68,10 @@ export class FlowControl {
   #stops: (() => void)[] = [];
   #timer: Timer | undefined;
 
-  constructor(world: World, storage: Storage, observer: (level: string) => LevelObserver) {
+  constructor(world: World, storage: Storage, createObserver: (level: string) => LevelObserver) {
     this.#world = world;
     this.#storage = storage;
-    this.#observer = observer;
+    this.#createObserver = createObserver;
     this.#applyConfig();
   }
 
@@ -120,7 +120,7 @@ export class FlowControl {
     const seats = level.isExempt
       ? 1
       : seatsOf(info, query, {
-          levelSeats: level.limit,
+          levelSeats: level.seatLimit,
           count: () => this.#objectCount(info),
         });
     const distinguisher = () => distinguisherOf(schema, user, info);
@@ -170,12 +170,12 @@ export class FlowControl {
   #applyConfig(): void {
     const schemas = this.#cachedOrDefault<FlowSchema>(flowSchemaKind, defaultConfig.schemas);
     const levels = this.#cachedOrDefault<PriorityLevelConfiguration>(priorityLevelKind, defaultConfig.levels);
-    this.#limits = limitsOf(levels, seatsTotal);
+    this.#limits = computeLimits(levels, seatsTotal);
     const levelNames = new Set(levels.map(({ metadata }) => metadata.name));
     for (const name of this.#levels.keys()) if (!levelNames.has(name)) this.#levels.delete(name);
     for (const config of levels) {
       const { name } = config.metadata;
-      const level = this.#levels.get(name) ?? new PriorityLevel(this.#world, config, this.#observer(name));
+      const level = this.#levels.get(name) ?? new PriorityLevel(this.#world, config, this.#createObserver(name));
       this.#levels.set(name, level);
       level.config = config;
       // If the level has become exempt, its waiting requests start now.
@@ -221,7 +221,7 @@ export class FlowControl {
     for (const [name, limit] of rebalanceSeats(demands, seatsTotal)) {
       const level = this.#levels.get(name);
       if (level === undefined) continue;
-      level.limit = limit;
+      level.seatLimit = limit;
       level.dispatch();
     }
   }

@@ -3,7 +3,7 @@ import type { FlowControl } from './flow-control.js';
 import type { LevelObserver } from './priority-level.js';
 
 const waitBuckets = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30];
-const ofFlow = ['priority_level', 'flow_schema'];
+const flowLabels = ['priority_level', 'flow_schema'];
 
 /**
  * Metrics of API priority and fairness, with kube-apiserver's names
@@ -19,18 +19,18 @@ export class FlowMetrics {
     this.#rejected = metrics.counter(
       'apiserver_flowcontrol_rejected_requests_total',
       'Requests that got 429, by the reason.',
-      [...ofFlow, 'reason'],
+      [...flowLabels, 'reason'],
     );
     this.#waits = metrics.histogram(
       'apiserver_flowcontrol_request_wait_duration_seconds',
       'Time that requests waited for seats.',
-      [...ofFlow, 'execute'],
+      [...flowLabels, 'execute'],
       waitBuckets,
     );
   }
 
   /** Counts the requests of a priority level. */
-  readonly observer = (level: string): LevelObserver => ({
+  readonly createObserver = (level: string): LevelObserver => ({
     rejected: (schema, reason) => this.#rejected.add({ priority_level: level, flow_schema: schema, reason }),
     waited: (schema, ms, executed) =>
       this.#waits.observe(
@@ -48,19 +48,19 @@ export class FlowMetrics {
     const dispatchedRequests = this.#metrics.counter(
       'apiserver_flowcontrol_dispatched_requests_total',
       'Requests that got seats.',
-      ofFlow,
+      flowLabels,
     );
-    const executingRequests = createGauge('current_executing_requests', 'Requests that have seats.', ofFlow);
-    const queuedRequests = createGauge('current_inqueue_requests', 'Requests that wait in a queue.', ofFlow);
-    const seats = createGauge('current_executing_seats', 'Seats in use.', ofFlow);
-    const limits = {
+    const executingRequests = createGauge('current_executing_requests', 'Requests that have seats.', flowLabels);
+    const queuedRequests = createGauge('current_inqueue_requests', 'Requests that wait in a queue.', flowLabels);
+    const seats = createGauge('current_executing_seats', 'Seats in use.', flowLabels);
+    const limitGauges = {
       nominal: createGauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
       lower: createGauge('lower_limit_seats', 'Seats that others cannot borrow.', ['priority_level']),
       upper: createGauge('upper_limit_seats', 'Seats with all that can be borrowed.', ['priority_level']),
       current: createGauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
     };
     this.#metrics.onCollect(() => {
-      for (const metric of [dispatchedRequests, executingRequests, queuedRequests, seats, ...Object.values(limits)]) metric.clear();
+      for (const metric of [dispatchedRequests, executingRequests, queuedRequests, seats, ...Object.values(limitGauges)]) metric.clear();
       for (const { schema, level, counts } of flowControl.flows) {
         const name = schema.metadata.name;
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };
@@ -72,11 +72,11 @@ export class FlowMetrics {
       for (const [name, level] of flowControl.levels) {
         const labels = { priority_level: name };
         if (level.isExempt) continue;
-        limits.current.set(labels, level.limit);
+        limitGauges.current.set(labels, level.seatLimit);
         const { nominal, lower, upper } = flowControl.limitsOf(name);
-        limits.nominal.set(labels, nominal);
-        limits.lower.set(labels, lower);
-        limits.upper.set(labels, upper);
+        limitGauges.nominal.set(labels, nominal);
+        limitGauges.lower.set(labels, lower);
+        limitGauges.upper.set(labels, upper);
       }
     });
   }

@@ -52,7 +52,7 @@ export interface LevelObserver {
 export class PriorityLevel {
   config: PriorityLevelConfiguration;
   /** Seats that the level may use now, including borrowed seats and excluding lent seats. */
-  limit = 1;
+  seatLimit = 1;
   /** The most seats that were wanted at a time since the last reset. */
   peak = 0;
   /** The peak demand, decaying slowly after a busy period. */
@@ -106,7 +106,7 @@ export class PriorityLevel {
 
   /** A request that needs more seats than there are runs alone. */
   #fits(seats: number): boolean {
-    return this.isExempt || this.#executingSeats + seats <= this.limit || this.#executingSeats === 0;
+    return this.isExempt || this.#executingSeats + seats <= this.seatLimit || this.#executingSeats === 0;
   }
 
   #take(seats: number, queue: Queue | undefined): Release {
@@ -152,14 +152,14 @@ export class PriorityLevel {
         resolve(this.#take(seats, queue));
       };
       const entry: QueuedRequest = { seats, schema, start };
-      const leave = (reason: Rejection) => {
+      const leaveQueue = (reason: Rejection) => {
         queue.waitingRequests = queue.waitingRequests.filter((other) => other !== entry);
         settled(false);
         reject(this.#rejectionError(schema, reason));
         this.dispatch();
       };
-      const onAbort = () => leave('cancelled');
-      const timer: Timer = this.#world.timers.setTimeout(() => leave('time-out'), waitMsMax);
+      const onAbort = () => leaveQueue('cancelled');
+      const timer: Timer = this.#world.timers.setTimeout(() => leaveQueue('time-out'), waitMsMax);
       signal.addEventListener('abort', onAbort, { once: true });
       queue.waitingRequests.push(entry);
       this.#waitingSeats += seats;
@@ -172,8 +172,8 @@ export class PriorityLevel {
     for (const index of queueIndexes) {
       const queue = this.#queues.get(index) ?? { waitingRequests: [], executingCount: 0, used: this.#virtualTime };
       this.#queues.set(index, queue);
-      const load = (candidate: Queue) => candidate.waitingRequests.length + candidate.executingCount;
-      if (shortestQueue === undefined || load(queue) < load(shortestQueue)) shortestQueue = queue;
+      const loadOf = (candidate: Queue) => candidate.waitingRequests.length + candidate.executingCount;
+      if (shortestQueue === undefined || loadOf(queue) < loadOf(shortestQueue)) shortestQueue = queue;
     }
     if (shortestQueue === undefined) throw new Error('a hand has at least one queue');
     return shortestQueue;

@@ -23,8 +23,8 @@ export function seatsOf(
   const stored = count();
   const limit = Number(readParameter('limit')) || stored;
   const isPage = readParameter('continue') !== '' || (limit < stored && readParameter('resourceVersion') !== '0');
-  const isSelected = readParameter('labelSelector') !== '' || readParameter('fieldSelector') !== '';
-  const objectsRead = !isPage ? stored : isSelected ? stored + limit : 2 * limit;
-  const most = Math.max(1, Math.floor(levelSeats * shareMax));
-  return Math.min(most, Math.max(1, Math.ceil(objectsRead / objectsPerSeat)));
+  const hasSelector = readParameter('labelSelector') !== '' || readParameter('fieldSelector') !== '';
+  const objectsRead = !isPage ? stored : hasSelector ? stored + limit : 2 * limit;
+  const seatsMax = Math.max(1, Math.floor(levelSeats * shareMax));
+  return Math.min(seatsMax, Math.max(1, Math.ceil(objectsRead / objectsPerSeat)));
 }

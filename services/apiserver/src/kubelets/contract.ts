@@ -11,7 +11,7 @@ import type { RequestedStreams } from '../request/contract.js';
  */
 export interface KubeletLink {
   /** `options` are the query parameters of pods/NAME/log. */
-  logs(container: KubeletContainerRef, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
+  streamLogs(container: KubeletContainerRef, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
   /**
    * Opens an exec or attach stream. Each message names its channel, such as stdout, in the format of
    * streams.ts in packages/api.
@@ -20,7 +20,7 @@ export interface KubeletLink {
   /** Opens one TCP connection to a port of the pod. */
   port(pod: KubeletPodRef, port: number): WireStream;
   /** Reads one of the kubelet's HTTP endpoints, such as /metrics. `path` may have a query. */
-  page(path: string): Promise<KubeletPage>;
+  page(path: string): Promise<KubeletResponse>;
   /** Returns the usage of the node and its pods, in the format of stats/snapshot.ts in services/kubelet. */
   usage(deadlineMs: number): Promise<unknown>;
   /** Ends all streams. */
@@ -51,7 +51,7 @@ export interface CommandRequest extends KubeletContainerRef, RequestedStreams {
   readonly command: readonly string[];
 }
 
-export interface KubeletPage {
+export interface KubeletResponse {
   readonly code: number;
   readonly contentType: string;
   readonly body: Uint8Array;

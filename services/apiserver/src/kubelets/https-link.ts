@@ -22,7 +22,7 @@ export function httpsLink(options: LinkOptions): KubeletLink {
   const pathOf = (verb: string, { namespace, pod }: KubeletPodRef, ...rest: readonly string[]) =>
     ['', verb, namespace, pod, ...rest].map(encodeURIComponent).join('/');
   return {
-    logs: async function* (container, query): AsyncGenerator<Message> {
+    streamLogs: async function* (container, query): AsyncGenerator<Message> {
       const path = `${pathOf('containerLogs', container, container.container)}?${new URLSearchParams(query)}`;
       const body = await kubelet.stream(path, { endless: query.follow !== undefined });
       yield { head: null, payload: noBytes };

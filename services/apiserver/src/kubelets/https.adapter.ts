@@ -6,7 +6,7 @@ import { WireError, type WireErrorCode } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import { messageOf } from '@kubelab/world/helpers';
 import { socketTransport } from '../streaming/upgrade.adapter.js';
-import { type KubeletPage, type LinkOptions, responseDeadlineMs } from './contract.js';
+import { type KubeletResponse, type LinkOptions, responseDeadlineMs } from './contract.js';
 
 const connectTimeoutMs = 10_000;
 /** TCP keep-alive probes begin after this idle time. */
@@ -20,7 +20,7 @@ interface Exchange {
   /** The bytes after the head of the response, if the kubelet has upgraded the connection. */
   readonly upgraded?: Buffer;
   /** Cancels the deadline, so that the connection can stay open. */
-  keep(): void;
+  cancelDeadline(): void;
 }
 
 /** Sends requests to an upstream Kubernetes kubelet, each on a new connection. Redirects are not followed. */
@@ -45,7 +45,7 @@ export class KubeletHttps {
   async read(
     path: string,
     { bytesMax, deadlineMs }: { readonly bytesMax: number; readonly deadlineMs: number },
-  ): Promise<KubeletPage> {
+  ): Promise<KubeletResponse> {
     const { response } = await this.#send({ method: 'GET', path }, deadlineMs);
     const { statusCode: code = 502, headers } = response;
     const body = await this.#readBody(response, bytesMax);
@@ -54,9 +54,9 @@ export class KubeletHttps {
 
   /** Returns the body of a response with the status 200. */
   async stream(path: string, { endless }: { readonly endless: boolean }): Promise<AsyncIterable<Uint8Array>> {
-    const { response, keep } = await this.#send({ method: 'GET', path }, responseDeadlineMs);
+    const { response, cancelDeadline } = await this.#send({ method: 'GET', path }, responseDeadlineMs);
     if (response.statusCode !== 200) throw await this.#responseError(response);
-    if (endless) keep();
+    if (endless) cancelDeadline();
     return this.#readChunks(response);
   }
 
@@ -64,9 +64,9 @@ export class KubeletHttps {
   async upgrade(path: string, protocol: string): Promise<ByteTransport> {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
     const sent = { method: 'POST', path, headers };
-    const { response, socket, upgraded, keep } = await this.#send(sent, responseDeadlineMs);
+    const { response, socket, upgraded, cancelDeadline } = await this.#send(sent, responseDeadlineMs);
     if (upgraded === undefined) throw await this.#responseError(response);
-    keep();
+    cancelDeadline();
     return socketTransport(this.#options.context.world, socket, upgraded);
   }
 
@@ -75,12 +75,12 @@ export class KubeletHttps {
     deadlineMs: number,
   ): Promise<Exchange> {
     try {
-      const { socket, keep } = await this.#connect(deadlineMs);
+      const { socket, cancelDeadline } = await this.#connect(deadlineMs);
       return await new Promise<Exchange>((resolve, reject) => {
         request({ ...sent, ...this.#options.address, createConnection: () => socket })
           .on('error', reject)
-          .on('response', (response) => resolve({ response, socket, keep }))
-          .on('upgrade', (response, _socket, upgraded) => resolve({ response, socket, upgraded, keep }))
+          .on('response', (response) => resolve({ response, socket, cancelDeadline }))
+          .on('upgrade', (response, _socket, upgraded) => resolve({ response, socket, upgraded, cancelDeadline }))
           .end();
       });
     } catch (error) {
@@ -88,20 +88,20 @@ export class KubeletHttps {
     }
   }
 
-  /** The connection breaks after `deadlineMs`, unless `keep` is called. */
-  async #connect(deadlineMs: number): Promise<Pick<Exchange, 'socket' | 'keep'>> {
+  /** The connection breaks after `deadlineMs`, unless `cancelDeadline` is called. */
+  async #connect(deadlineMs: number): Promise<Pick<Exchange, 'socket' | 'cancelDeadline'>> {
     const { context, address, tls, call } = this.#options;
     if (this.#isClosed || call?.signal.aborted === true) throw new Error('the client has gone');
     // A kubelet set up by kubeadm has a self-signed certificate. Kubernetes does not verify it by default,
     // either.
     const socket = connect({ ...address, cert: tls.certPem, key: tls.keyPem, rejectUnauthorized: false });
-    const limit = (limitMs: number, awaitedEvent: string) =>
+    const destroyAfter = (limitMs: number, awaitedEvent: string) =>
       context.world.timers.setTimeout(
         () => socket.destroy(new Error(`no ${awaitedEvent} within ${limitMs / 1000} s`)),
         limitMs,
       );
-    const connectTimer = limit(connectTimeoutMs, 'connection');
-    const deadlineTimer = limit(deadlineMs, 'answer');
+    const connectTimer = destroyAfter(connectTimeoutMs, 'connection');
+    const deadlineTimer = destroyAfter(deadlineMs, 'answer');
     this.#sockets.add(socket);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
@@ -113,7 +113,7 @@ export class KubeletHttps {
     connectTimer.cancel();
     socket.setKeepAlive(true, keepAliveMs);
     this.#requireKubelet(socket);
-    return { socket, keep: () => deadlineTimer.cancel() };
+    return { socket, cancelDeadline: () => deadlineTimer.cancel() };
   }
 
   /**

@@ -11,7 +11,7 @@ export async function openKubelet(
   node: Node,
   dependencies: Omit<LinkOptions, 'nodeName' | 'address'>,
 ): Promise<KubeletLink> {
-  const options = { nodeName: node.metadata.name, address: kubeletAddress(node), ...dependencies };
+  const options = { nodeName: node.metadata.name, address: requireKubeletAddress(node), ...dependencies };
   if (!hasForeignKubelet(node)) return wireLink(options);
   const { httpsLink } = await import('./https-link.js');
   return httpsLink(options);
@@ -24,7 +24,7 @@ export function reportedAddress({ status }: Node): Address | undefined {
   return host === undefined || port === 0 ? undefined : { host, port };
 }
 
-export function kubeletAddress(node: Node): Address {
+export function requireKubeletAddress(node: Node): Address {
   const address = reportedAddress(node);
   if (address === undefined)
     throw statusErrors.serviceUnavailable(`node ${node.metadata.name} has not said where its kubelet is`);

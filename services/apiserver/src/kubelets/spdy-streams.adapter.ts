@@ -19,14 +19,14 @@ interface Session {
 export function openCommandStream(transport: Promise<ByteTransport>, requestedStreams: RequestedStreams): WireStream {
   return new SessionStream(transport, async (connection) => {
     const streams = new Map<number, ClientStream>();
-    const isOpened = { error: true, resize: requestedStreams.tty, ...requestedStreams };
+    const shouldOpen = { error: true, resize: requestedStreams.tty, ...requestedStreams };
     for (const name of ['error', 'stdin', 'stdout', 'stderr', 'resize'] as const)
-      if (isOpened[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
+      if (shouldOpen[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
     const received = async function* (): AsyncGenerator<Message> {
       const outputs = [channels.stdout, channels.stderr].map((channel) =>
         withChannel(channel, streams.get(channel)),
       );
-      yield* merged(outputs);
+      yield* mergeStreams(outputs);
       const status = await readErrorStream(streams.get(channels.error));
       if (status.length === 0) throw new WireError('unavailable', 'the connection ended before the command');
       yield { head: { channel: channels.error }, payload: status };
@@ -68,7 +68,7 @@ async function* withChannel(channel: number, stream: ClientStream | undefined): 
 }
 
 /** Yields the messages of all sources as they arrive. A slow reader slows down the sources. */
-function merged(sources: readonly AsyncIterable<Message>[]): AsyncIterable<Message> {
+function mergeStreams(sources: readonly AsyncIterable<Message>[]): AsyncIterable<Message> {
   const mergedStream = new PassThrough({ objectMode: true, highWaterMark: 1 });
   Promise.all(sources.map((source) => pipeline(source, mergedStream, { end: false }))).then(
     () => mergedStream.end(),
@@ -98,8 +98,8 @@ class SessionStream implements WireStream {
   queuedBytes = 0;
 
   constructor(transport: Promise<ByteTransport>, open: (connection: SpdyClient) => Promise<Session>) {
-    this.#session = transport.then((opened) => {
-      const connection = new SpdyClient(opened);
+    this.#session = transport.then((openTransport) => {
+      const connection = new SpdyClient(openTransport);
       connection.run().catch((error: unknown) => this.fail(asWireError(error)));
       if (this.signal.aborted) connection.close();
       else this.signal.addEventListener('abort', () => connection.close(), { once: true });

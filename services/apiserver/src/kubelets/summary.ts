@@ -16,10 +16,10 @@ export function usageOfSummary(nodeName: string, summaryJson: string): object {
     timeMs,
     windowMs,
     nodes: [usageOf(nodeName, node)],
-    pods: listOf(pods).map(({ podRef, containers }) => ({
+    pods: asObjectList(pods).map(({ podRef, containers }) => ({
       namespace: asObject(podRef).namespace,
       name: asObject(podRef).name,
-      containers: listOf(containers).map((container) => usageOf(container.name, container)),
+      containers: asObjectList(containers).map((container) => usageOf(container.name, container)),
     })),
   };
 }
@@ -38,4 +38,4 @@ function parsed(summaryJson: string): unknown {
 }
 
 const asObject = (value: unknown): Record<string, unknown> => (isObject(value) ? value : {});
-const listOf = (value: unknown) => (Array.isArray(value) ? value.map(asObject) : []);
+const asObjectList = (value: unknown) => (Array.isArray(value) ? value.map(asObject) : []);

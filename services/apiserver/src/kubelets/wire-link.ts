@@ -8,11 +8,11 @@ import { type KubeletLink, type LinkOptions, responseDeadlineMs } from './contra
  */
 export function wireLink({ context, tls, nodeName, address, call }: LinkOptions): KubeletLink {
   const client = dialWire(context, { addresses: [address], tls, to: nodeName });
-  const ofCall = call === undefined ? {} : { signal: call.signal, trace: call.trace };
+  const callOptions = call === undefined ? {} : { signal: call.signal, trace: call.trace };
   const openStream = (method: string, head: object, deadlineMs = Number.POSITIVE_INFINITY) =>
-    client.openStream(method, { head, payload: noBytes }, { deadlineMs, ...ofCall });
+    client.openStream(method, { head, payload: noBytes }, { deadlineMs, ...callOptions });
   return {
-    logs: (container, options) =>
+    streamLogs: (container, options) =>
       openStream(
         'kubelet.containerLogs',
         { ...container, ...options },
@@ -24,7 +24,7 @@ export function wireLink({ context, tls, nodeName, address, call }: LinkOptions)
       const { head, payload } = await client.request(
         'kubelet.page',
         { head: { path }, payload: noBytes },
-        ofCall,
+        callOptions,
       );
       const field = (name: string): unknown => propertiesOf(head)[name];
       return { code: Number(field('code')), contentType: String(field('contentType')), body: payload };

@@ -194,8 +194,8 @@ export class ApiObjects {
       force: patch.force,
       sent: patch.sent && (aspect.filterApply?.(kind, patch.sent) ?? patch.sent),
     };
-    const live = await this.storage.get(kind, ref.namespace, ref.name);
-    const isCreate = live === undefined && aspect.subresource === '';
+    const liveObject = await this.storage.get(kind, ref.namespace, ref.name);
+    const isCreate = liveObject === undefined && aspect.subresource === '';
     if (!isCreate) intent.metadata.name ||= ref.name;
     checkNameMatchesUrl(ref, intent);
     if (isCreate) {
@@ -256,12 +256,12 @@ export class ApiObjects {
         continue;
       }
       const newObject = attributes.object;
-      const isSame = deepEqual(newObject, old);
-      const isPlain = isReadAsStored(kind);
-      if (isSame && ((isPlain && cachedObject === undefined) || (await this.storage.isWriteNoOp(kind, old)))) return old;
+      const isUnchanged = deepEqual(newObject, old);
+      const readsAsStored = isReadAsStored(kind);
+      if (isUnchanged && ((readsAsStored && cachedObject === undefined) || (await this.storage.isWriteNoOp(kind, old)))) return old;
       cachedObject = undefined;
       // The cached object was outdated, so try again with the object from the store.
-      if (isSame && isPlain) continue;
+      if (isUnchanged && readsAsStored) continue;
       const companions =
         aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, newObject, scope) : undefined;
       try {
@@ -365,7 +365,7 @@ export class ApiObjects {
     const attributes = { scope, operation, kind, subresource, object, old, bodyKind } as const;
     await this.#admission.admit(attributes);
     await this.#admission.validate(attributes);
-    return { body: object, scope: { ...scope, isReviewed: true } };
+    return { body: object, scope: { ...scope, skipsWebhooks: true } };
   }
 
   /** Applies a change that the apiserver itself makes, such as a binding. */

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import { serverScope } from '../request/scope.js';
 import type { ApiObjects } from './api-objects.js';
 import { statusAspect } from './aspects.js';
-import { ifExists } from './check-on-change.js';
+import { ignoreNotFound } from './check-on-change.js';
 
 /**
  * Updates status fields of a cluster-scoped object with server-side apply, unless the object has been
@@ -16,7 +16,7 @@ export function applyStatus(
   { kind, name }: { readonly kind: KindInfo; readonly name: string },
   status: object,
 ): Promise<void> {
-  const scope = { ...serverScope(world), fieldManager, isReviewed: true } as const;
+  const scope = { ...serverScope(world), fieldManager, skipsWebhooks: true } as const;
   const intent: KubeObject = {
     apiVersion: groupVersionOf(kind),
     kind: kind.kind,
@@ -24,7 +24,7 @@ export function applyStatus(
     status,
   };
   const aspect = { ...statusAspect, byServer: true };
-  return ifExists(
+  return ignoreNotFound(
     apiObjects.patch(scope, { kind, namespace: '', name }, { type: 'apply', intent, force: true }, aspect),
   );
 }

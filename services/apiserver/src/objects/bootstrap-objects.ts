@@ -97,7 +97,7 @@ export const defaultStorageClass: DesiredObjects = [
 const flowControlGroup = 'flowcontrol.apiserver.k8s.io';
 const annotations = { 'apf.kubernetes.io/autoupdate-spec': 'true' };
 
-function level(name: string, spec: object): readonly [KindInfo, KubeObject] {
+function priorityLevel(name: string, spec: object): readonly [KindInfo, KubeObject] {
   const kind = 'PriorityLevelConfiguration';
   return [
     priorityLevelKind,
@@ -110,14 +110,14 @@ interface Queues {
   readonly handSize: number;
 }
 
-/** A level with a share of the concurrency. Other levels may borrow up to `lendable` of that share. */
-function limited(name: string, shares: number, lendable: number, queues?: Queues) {
+/** A level with a share of the concurrency. Other levels may borrow up to `lendablePercent` of that share. */
+function limitedLevel(name: string, shares: number, lendablePercent: number, queues?: Queues) {
   const limitResponse =
     queues === undefined
       ? { type: 'Reject' }
       : { type: 'Queue', queuing: { ...queues, queueLengthLimit: 50 } };
-  const settings = { nominalConcurrencyShares: shares, lendablePercent: lendable, limitResponse };
-  return level(name, { type: 'Limited', limited: settings });
+  const settings = { nominalConcurrencyShares: shares, lendablePercent: lendablePercent, limitResponse };
+  return priorityLevel(name, { type: 'Limited', limited: settings });
 }
 
 const user = (name: string) => ({ kind: 'User', user: { name } });
@@ -129,7 +129,7 @@ const allRequests = {
   resourceRules: [{ verbs: wildcard, apiGroups: wildcard, resources: wildcard, clusterScope: true, namespaces: wildcard }],
   nonResourceRules: [{ verbs: wildcard, nonResourceURLs: wildcard }],
 };
-const leases = {
+const leaseRules = {
   resourceRules: [
     {
       verbs: ['get', 'create', 'update'],
@@ -197,14 +197,14 @@ const healthRules = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/h
 
 /** Kubernetes' mandatory and suggested objects of API priority and fairness, and one for hollow nodes. */
 export const flowControlObjects: DesiredObjects = [
-  level('exempt', { type: 'Exempt', exempt: { nominalConcurrencyShares: 0, lendablePercent: 0 } }),
-  limited('catch-all', 5, 0),
-  limited('system', 30, 33, { queues: 64, handSize: 6 }),
-  limited('node-high', 40, 25, { queues: 64, handSize: 6 }),
-  limited('leader-election', 10, 0, { queues: 16, handSize: 4 }),
-  limited('workload-high', 40, 50, manyQueues),
-  limited('workload-low', 100, 90, manyQueues),
-  limited('global-default', 20, 50, manyQueues),
+  priorityLevel('exempt', { type: 'Exempt', exempt: { nominalConcurrencyShares: 0, lendablePercent: 0 } }),
+  limitedLevel('catch-all', 5, 0),
+  limitedLevel('system', 30, 33, { queues: 64, handSize: 6 }),
+  limitedLevel('node-high', 40, 25, { queues: 64, handSize: 6 }),
+  limitedLevel('leader-election', 10, 0, { queues: 16, handSize: 4 }),
+  limitedLevel('workload-high', 40, 50, manyQueues),
+  limitedLevel('workload-low', 100, 90, manyQueues),
+  limitedLevel('global-default', 20, 50, manyQueues),
   flowSchema({
     name: 'exempt',
     level: 'exempt',
@@ -219,7 +219,7 @@ export const flowControlObjects: DesiredObjects = [
     precedence: 100,
     distinguisher: 'ByUser',
     subjects: [controllerManager, scheduler, systemAccounts],
-    rules: leases,
+    rules: leaseRules,
   }),
   flowSchema({
     name: 'endpoint-controller',
@@ -235,7 +235,7 @@ export const flowControlObjects: DesiredObjects = [
     precedence: 200,
     distinguisher: 'ByUser',
     subjects: [systemAccounts],
-    rules: leases,
+    rules: leaseRules,
   }),
   flowSchema({
     name: 'system-node-high',

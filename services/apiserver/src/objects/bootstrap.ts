@@ -38,10 +38,10 @@ import {
   readyStatus,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
-import { Instances } from './instances.js';
+import { ApiserverEndpoints } from './instances.js';
 import { SystemObjects } from './system-objects.js';
 
-const namespaces: DesiredObjects = systemNamespaces.map((name) => [
+const namespaceObjects: DesiredObjects = systemNamespaces.map((name) => [
   namespaceKind,
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
 ]);
@@ -83,7 +83,7 @@ export interface BootstrapDependencies {
 export class Bootstrap {
   readonly #dependencies: BootstrapDependencies;
   readonly #systemObjects: SystemObjects;
-  readonly #instances: Instances;
+  readonly #endpoints: ApiserverEndpoints;
   /** Caches when each Event last occurred, to avoid decoding all Events every minute. */
   readonly #eventSeenAtMs = new WeakMap<StoredObject, number>();
   readonly #timers: Timer[] = [];
@@ -102,7 +102,7 @@ export class Bootstrap {
   constructor(dependencies: BootstrapDependencies) {
     this.#dependencies = dependencies;
     this.#systemObjects = new SystemObjects(dependencies);
-    this.#instances = new Instances(dependencies, this.#systemObjects);
+    this.#endpoints = new ApiserverEndpoints(dependencies, this.#systemObjects);
   }
 
   /**
@@ -132,7 +132,7 @@ export class Bootstrap {
     });
     this.#timers.push(this.#dependencies.world.timers.setTimeout(this.#endReadyWait, rolesWaitMs));
     void this.#initialize();
-    this.#runEvery(heartbeatMs, () => this.#instances.heartbeat().then(() => this.#restore()));
+    this.#runEvery(heartbeatMs, () => this.#endpoints.heartbeat().then(() => this.#restore()));
     this.#runEvery(pruneEveryMs, () => this.#pruneEvents());
     const { world, apiObjects, compactionIntervalMs } = this.#dependencies;
     if (compactionIntervalMs > 0) {
@@ -147,7 +147,7 @@ export class Bootstrap {
     this.#endReadyWait();
     // Announce the exit, so that other instances remove this apiserver's endpoint now instead of after its
     // timeout.
-    await this.#runLoggingErrors('leave', () => this.#instances.leave());
+    await this.#runLoggingErrors('leave', () => this.#endpoints.deregister());
   }
 
   #runEvery(periodMs: number, work: () => Promise<void>): void {
@@ -197,7 +197,7 @@ export class Bootstrap {
       await timers.sleep(200);
     this.#isReady = true;
     this.#endReadyWait();
-    await this.#runLoggingErrors('instances', () => this.#instances.heartbeat());
+    await this.#runLoggingErrors('instances', () => this.#endpoints.heartbeat());
     this.#dependencies.onCreated();
     while (
       !this.#stopped &&
@@ -240,7 +240,7 @@ export class Bootstrap {
     const [firstNamespace = ''] = systemNamespaces;
     if (extraObjects === 'all' && (await this.#systemObjects.find(namespaceKind, '', firstNamespace)) === undefined)
       await this.#systemObjects.createMissing(defaultStorageClass);
-    await this.#systemObjects.createMissing(namespaces);
+    await this.#systemObjects.createMissing(namespaceObjects);
     const roles = [
       [clusterRoleKind, bootstrapRoles(world)],
       [roleKind, bootstrapNamespaceRoles],
@@ -292,7 +292,7 @@ export class Bootstrap {
     };
     if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
       await this.#createDeferredObjects();
-    const desiredObjects: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#buildKubernetesService()]];
+    const desiredObjects: DesiredObjects = [...namespaceObjects, ...admissionObjects, [serviceKind, this.#buildKubernetesService()]];
     await this.#systemObjects.createMissing(desiredObjects.filter(isMissing));
   }
 
@@ -311,7 +311,7 @@ export class Bootstrap {
     const { apiObjects, world } = this.#dependencies;
     const cutoffMs = world.clock.nowMs() - eventTtlMs;
     for (const stored of apiObjects.storage.cache(eventKind).all()) {
-      const seenMs = this.#eventSeenAtMs.get(stored) ?? lastSeenMs(stored.peek() as Event);
+      const seenMs = this.#eventSeenAtMs.get(stored) ?? lastSeenAtMs(stored.peek() as Event);
       this.#eventSeenAtMs.set(stored, seenMs);
       if (seenMs >= cutoffMs) continue;
       const { namespace = '', name } = stored.peek().metadata;
@@ -320,7 +320,7 @@ export class Bootstrap {
   }
 }
 
-function lastSeenMs({ series, lastTimestamp, eventTime, metadata }: Event): number {
+function lastSeenAtMs({ series, lastTimestamp, eventTime, metadata }: Event): number {
   return Date.parse(
     series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '',
   );

@@ -25,7 +25,7 @@ export interface Check {
 }
 
 /** Waits for a write to an object that may have been deleted meanwhile. */
-export async function ifExists(write: Promise<unknown>): Promise<void> {
+export async function ignoreNotFound(write: Promise<unknown>): Promise<void> {
   try {
     await write;
   } catch (error) {

@@ -63,8 +63,8 @@ export class Compactor {
     const passedMs = this.#world.clock.monotonicMs() - this.#lastRound.atMs;
     const historyBytes = this.#storage.writtenBytes - this.#compactedBytes;
     // Timers may fire slightly early.
-    const isTime = passedMs >= this.#intervalMs - this.checkEveryMs / 2;
-    if (isTime || historyBytes > historyBytesMax) await this.#runRound();
+    const isDue = passedMs >= this.#intervalMs - this.checkEveryMs / 2;
+    if (isDue || historyBytes > historyBytesMax) await this.#runRound();
   }
 
   async #runRound(): Promise<void> {

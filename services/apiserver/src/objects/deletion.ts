@@ -8,7 +8,7 @@ const policyFinalizers = { Orphan: 'orphan', Foreground: 'foregroundDeletion', B
  * These kinds ignore the propagation policy, and get no `orphan` or `foregroundDeletion` finalizer. The
  * garbage collector would never remove such a finalizer from an Event.
  */
-const ignoresPolicy = new Set([
+const kindsIgnoringPolicy = new Set([
   'v1 Event',
   'events.k8s.io/v1 Event',
   'apiextensions.k8s.io/v1 CustomResourceDefinition',
@@ -36,7 +36,7 @@ export function planDeletion(
   // Namespaces and CRDs are only marked, and have no grace period.
   if (isRemovalBlocked)
     Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
-  const policy = ignoresPolicy.has(`${old.apiVersion} ${old.kind}`)
+  const policy = kindsIgnoringPolicy.has(`${old.apiVersion} ${old.kind}`)
     ? 'Background'
     : options.propagationPolicy;
   const finalizers = finalizersFor(metadata.finalizers ?? [], policy, strategy);
@@ -52,10 +52,10 @@ function finalizersFor(
   propagationPolicy: DeleteOptions['propagationPolicy'],
   { defaultPropagation }: Strategy,
 ): string[] {
-  const isPolicy = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
-  const policyFinalizer = propagationPolicy === undefined ? finalizers.find(isPolicy) : undefined;
+  const isPolicyFinalizer = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
+  const policyFinalizer = propagationPolicy === undefined ? finalizers.find(isPolicyFinalizer) : undefined;
   const requiredFinalizer = policyFinalizer ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
-  const remaining = finalizers.filter((finalizer) => finalizer === requiredFinalizer || !isPolicy(finalizer));
+  const remaining = finalizers.filter((finalizer) => finalizer === requiredFinalizer || !isPolicyFinalizer(finalizer));
   return requiredFinalizer === undefined || remaining.includes(requiredFinalizer) ? remaining : [...remaining, requiredFinalizer];
 }
 

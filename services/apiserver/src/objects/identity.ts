@@ -44,7 +44,7 @@ export function dedupeOwnerReferences(
 }
 
 /** Restores the metadata that clients cannot change. */
-export function keepIdentity(kind: KindInfo, next: KubeObject, old: KubeObject): void {
+export function restoreIdentity(kind: KindInfo, next: KubeObject, old: KubeObject): void {
   const { metadata } = next;
   const {
     uid,
@@ -58,8 +58,8 @@ export function keepIdentity(kind: KindInfo, next: KubeObject, old: KubeObject):
   } = old.metadata;
   Object.assign(metadata, { name, uid, creationTimestamp, resourceVersion });
   if (kind.namespaced) metadata.namespace = namespace ?? '';
-  const optional = { generation, deletionTimestamp, deletionGracePeriodSeconds };
-  for (const [key, value] of Object.entries(optional)) {
+  const optionalFields = { generation, deletionTimestamp, deletionGracePeriodSeconds };
+  for (const [key, value] of Object.entries(optionalFields)) {
     if (value === undefined) Reflect.deleteProperty(metadata, key);
     else Reflect.set(metadata, key, value);
   }

@@ -23,7 +23,7 @@ interface Dependencies {
  * Keeps the endpoints of the `kubernetes` Service in sync with the running apiservers. Each apiserver writes
  * a heartbeat to etcd.
  */
-export class Instances {
+export class ApiserverEndpoints {
   readonly #dependencies: Dependencies;
   readonly #systemObjects: SystemObjects;
 
@@ -36,13 +36,13 @@ export class Instances {
     return this.#dependencies.apiObjects.storage.store;
   }
 
-  get #instanceKey(): Uint8Array {
+  get #heartbeatKey(): Uint8Array {
     return bytesOf(`${instancePrefix}${this.#dependencies.name}`);
   }
 
-  async leave(): Promise<void> {
+  async deregister(): Promise<void> {
     await this.#store.txn(
-      { compare: [], success: [{ type: 'deleteRange', key: this.#instanceKey }], failure: [] },
+      { compare: [], success: [{ type: 'deleteRange', key: this.#heartbeatKey }], failure: [] },
       { deadlineMs: 1_000 },
     );
   }
@@ -59,7 +59,7 @@ export class Instances {
     const { responses } = await this.#store.txn({
       compare: [],
       success: [
-        { type: 'put', key: this.#instanceKey, value: bytesOf(heartbeatJson) },
+        { type: 'put', key: this.#heartbeatKey, value: bytesOf(heartbeatJson) },
         { type: 'range', key: prefix, rangeEnd: prefixEnd(prefix) },
       ],
       failure: [],
@@ -80,7 +80,7 @@ export class Instances {
         ports: [{ name: 'https', port, protocol: 'TCP' }],
       }));
     const endpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
-    await this.#systemObjects.keep(endpointsKind, endpoints);
+    await this.#systemObjects.ensureUsingCache(endpointsKind, endpoints);
     // Instances on one machine have different ports, but all endpoints of a slice share its ports.
     // So each port has its own slice.
     for (const { addresses, ports } of subsets) {
@@ -97,7 +97,7 @@ export class Instances {
         endpoints: addresses.map(({ ip }) => ({ addresses: [ip], conditions: { ready: true } })),
         ports: [{ name: 'https', port, protocol: 'TCP' }],
       };
-      await this.#systemObjects.keep(endpointSliceKind, slice);
+      await this.#systemObjects.ensureUsingCache(endpointSliceKind, slice);
     }
     await this.#dropDeadSlices(new Set([...hostsByPort.keys()].map((port) => `kubernetes-${port}`)));
   }

@@ -60,6 +60,6 @@ export async function withVersionsIfPossible<T>(
 }
 
 function withoutManagedFields(object: KubeObject): KubeObject {
-  const { managedFields: _owners, ...metadata } = object.metadata;
+  const { managedFields: _managedFields, ...metadata } = object.metadata;
   return { ...object, metadata };
 }

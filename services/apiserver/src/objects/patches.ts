@@ -17,9 +17,9 @@ export type Patch =
       readonly type: 'json' | 'merge' | 'strategic';
       readonly patch: unknown;
       /** Called with fields that the schema does not contain. It may throw to reject the patch. */
-      unknownFields(fields: readonly string[], outcome: unknown): void;
+      unknownFields(fields: readonly string[], patchedObject: unknown): void;
       /** Returns the error for a patched object with fields of wrong types. */
-      undecodable(error: ApiError, outcome: unknown): ApiError;
+      undecodable(error: ApiError, patchedObject: unknown): ApiError;
     }
   | {
       readonly type: 'apply';

@@ -69,20 +69,20 @@ export function checkPreconditions(
   checkUid(ref, old.metadata.uid ?? '', expected.uid);
   if (/\D/.test(expected.resourceVersion ?? ''))
     throw apiError('', `strconv.ParseUint: parsing "${expected.resourceVersion}": invalid syntax`);
-  if (isVersion(expected.resourceVersion) && Number(expected.resourceVersion) !== revisionOf(old))
+  if (isSpecificVersion(expected.resourceVersion) && Number(expected.resourceVersion) !== revisionOf(old))
     throw statusErrors.modified(ref.kind, ref.name);
 }
 
 /** "0" and the empty string match every version of an object. */
-function isVersion(text = ''): boolean {
+function isSpecificVersion(text = ''): boolean {
   return text !== '' && text !== '0';
 }
 
 /** Rejects a PUT without a resourceVersion if the kind requires one. Most built-in kinds do not. */
 export function checkVersionRequired(ref: ObjectRef, sent: KubeObject): void {
   const { custom, group } = ref.kind;
-  const isConditional = custom !== undefined || builtInOf(ref.kind)?.requiresResourceVersion;
-  if (!isConditional || isVersion(sent.metadata.resourceVersion)) return;
+  const requiresVersion = custom !== undefined || builtInOf(ref.kind)?.requiresResourceVersion;
+  if (!requiresVersion || isSpecificVersion(sent.metadata.resourceVersion)) return;
   const message = 'Invalid value: 0: must be specified for an update';
   throw statusErrors.invalid({ group, kind: ref.kind.resource }, ref.name, [
     { reason: 'FieldValueInvalid', field: 'metadata.resourceVersion', message },

@@ -22,7 +22,7 @@ import {
   clearIdentity,
   dedupeOwnerReferences,
   identityErrors,
-  keepIdentity,
+  restoreIdentity,
 } from './identity.js';
 import { withVersionsIfPossible } from './owned-versions.js';
 import type { ObjectRef } from './preconditions.js';
@@ -104,7 +104,7 @@ export class Preparation {
     const hasEmptyCollection = aspect.subresource === '' && hasSignificantEmptyField(kind, sent);
     let next = aspect.merge(kind, old, sent);
     let metadataErrors = identityErrors(next, old);
-    keepIdentity(kind, next, old);
+    restoreIdentity(kind, next, old);
     if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
     else if (aspect.subresource === '' && kind.custom === undefined) applyDefaults(kind, next);
     const { subresource } = aspect;
@@ -120,7 +120,7 @@ export class Preparation {
     // Merges again, so that webhooks can change only the fields that this endpoint lets the client change.
     next = aspect.merge(kind, old, next);
     if (metadataErrors.length === 0) metadataErrors = identityErrors(next, old);
-    keepIdentity(kind, next, old);
+    restoreIdentity(kind, next, old);
     const attributes = { object: next, ...baseAttributes };
     roundResources(kind, next, old);
     for (const text of applyLateRules(kind, next, old, scope.world)) scope.warn(text);

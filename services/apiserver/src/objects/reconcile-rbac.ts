@@ -21,7 +21,7 @@ export function reconciledRole(
   desired: ClusterRole,
   withdrawn: readonly PolicyRule[] = [],
 ): ClusterRole {
-  if (isProtected(existing)) return existing;
+  if (hasAutoupdateOff(existing)) return existing;
   const next: ClusterRole = { ...existing, metadata: mergedMetadata(existing, desired) };
   if (desired.aggregationRule === undefined) {
     const keptRules = without(existing.rules ?? [], withdrawn);
@@ -46,7 +46,7 @@ export function reconciledBinding(
   existing: ClusterRoleBinding,
   desired: ClusterRoleBinding,
 ): ClusterRoleBinding | undefined {
-  if (isProtected(existing)) return existing;
+  if (hasAutoupdateOff(existing)) return existing;
   if (!deepEqual(existing.roleRef, desired.roleRef)) return undefined;
   const currentSubjects = existing.subjects ?? [];
   const missingSubjects = (desired.subjects ?? []).filter(
@@ -67,7 +67,7 @@ export function withoutSubjects(
 ): ClusterRoleBinding | undefined {
   const currentSubjects = existing.subjects ?? [];
   const subjects = without(currentSubjects, withdrawn);
-  if (isProtected(existing) || subjects.length === currentSubjects.length) return existing;
+  if (hasAutoupdateOff(existing) || subjects.length === currentSubjects.length) return existing;
   return subjects.length === 0 ? undefined : { ...existing, subjects };
 }
 
@@ -75,7 +75,7 @@ function without<T>(all: readonly T[], removed: readonly T[]): T[] {
   return all.filter((element) => !removed.some((other) => deepEqual(element, other)));
 }
 
-function isProtected({ metadata }: KubeObject): boolean {
+function hasAutoupdateOff({ metadata }: KubeObject): boolean {
   return metadata.annotations?.[autoupdateAnnotation] === 'false';
 }
 

@@ -53,13 +53,13 @@ export class SystemObjects {
   /** Like ensure() for each object, in parallel and with one read of the store. */
   async ensureAll(kind: KindInfo, desired: readonly KubeObject[]): Promise<void> {
     const cache = await this.#dependencies.apiObjects.storage.consistentCache(kind);
-    const isDamaged = cache.undecodable.length > 0;
+    const hasUndecodable = cache.undecodable.length > 0;
     await Promise.all(
       desired.map(async (object) => {
         const { namespace = '', name } = object.metadata;
         const existing = cache.get(objectKeyText(kind, namespace, name))?.copy();
         if (existing !== undefined) await this.#update(kind, existing, object);
-        else if (isDamaged) await this.ensure(kind, object);
+        else if (hasUndecodable) await this.ensure(kind, object);
         else await this.#create(kind, object);
       }),
     );
@@ -70,7 +70,7 @@ export class SystemObjects {
    * exist.
    */
   #scope(): RequestScope {
-    return { ...serverScope(this.#dependencies.world), isReviewed: true };
+    return { ...serverScope(this.#dependencies.world), skipsWebhooks: true };
   }
 
   /**
@@ -131,7 +131,7 @@ export class SystemObjects {
    * For objects that are checked often: reads the cache, and reads the store
    * only if the cached object differs.
    */
-  async keep(kind: KindInfo, desired: KubeObject): Promise<void> {
+  async ensureUsingCache(kind: KindInfo, desired: KubeObject): Promise<void> {
     const { namespace = '', name } = desired.metadata;
     const key = objectKeyText(kind, namespace, name);
     const existing = this.#dependencies.apiObjects.storage.cache(kind).get(key)?.object;

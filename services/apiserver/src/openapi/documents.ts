@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { Document, Swagger, SwaggerPart, Turn } from './contract.js';
 import { encodeSwagger, encodeSwaggerPart } from './gnostic.js';
-import { commonTypes, listSchema, patchSchema, pathsFor, subresourceBody } from './paths.js';
+import { commonTypes, listSchemaName, patchSchema, pathsFor, subresourceBody } from './paths.js';
 import { collectSchemas, type Dialect, gvkOf, type Schemas } from './schemas.js';
 
 /** The OpenAPI documents that the apiserver serves. They are built on first use, and then cached. */
@@ -49,14 +49,14 @@ class BuiltInDocuments implements Documents {
   async v3(name: string, turn: Turn): Promise<Document | undefined> {
     const kinds = this.#groups.find((groupVersion) => documentName(groupVersion) === name)?.kinds;
     if (kinds === undefined) return undefined;
-    return this.#once(name, async () => {
-      const value = await openapiV3(this, kinds, turn);
+    return this.#memoize(name, async () => {
+      const value = await buildV3(this, kinds, turn);
       return documentFromBytes(Buffer.from(jsonText(value)));
     });
   }
 
   v2(format: 'json' | 'protobuf', turn: Turn): Promise<Document> {
-    return this.#once(format, async () => {
+    return this.#memoize(format, async () => {
       const value = await this.swagger(turn);
       await turn();
       if (format === 'json') return documentFromBytes(Buffer.from(jsonText(value)));
@@ -70,7 +70,7 @@ class BuiltInDocuments implements Documents {
     return this.#swagger;
   }
 
-  #once(name: string, make: () => Promise<Document>): Promise<Document> {
+  #memoize(name: string, make: () => Promise<Document>): Promise<Document> {
     const pendingDocument = this.#cache.get(name) ?? make();
     this.#cache.set(name, pendingDocument);
     return pendingDocument;
@@ -145,7 +145,7 @@ function documentFromBytes(bytes: Uint8Array): Document {
   return { body: new Uint8Array(bytes), hash };
 }
 
-async function openapiV3(cluster: Versioned, kinds: readonly KindInfo[], turn: Turn): Promise<object> {
+async function buildV3(cluster: Versioned, kinds: readonly KindInfo[], turn: Turn): Promise<object> {
   const schemas = await buildSchemas(cluster, 'v3', kinds, turn);
   return {
     openapi: '3.0.0',
@@ -185,7 +185,7 @@ async function buildSchemas(
     await turn();
   }
   for (const kind of kinds) {
-    const list = listSchema(kind);
+    const list = listSchemaName(kind);
     if (hasType(list))
       collectSchemas(cluster, dialect, list, schemas, [{ ...gvkOf(kind), kind: kind.listKind }]);
     for (const { name, bodyGvk } of kind.subresources.flatMap((sub) => subresourceBody(kind, sub)))

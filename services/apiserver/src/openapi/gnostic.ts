@@ -50,13 +50,13 @@ function namedEntry(fieldNumber: number, name: string, value: readonly EncodedFi
   return messageField(fieldNumber, [textField(1, name), messageField(2, value)]);
 }
 
-const methods: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 };
+const fieldNumberByMethod: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 };
 
 function pathItem(item: unknown): EncodedField[] {
   if (!isObject(item)) return [];
-  const operations = Object.entries(methods).flatMap(([method, fieldNumber]) => {
+  const operations = Object.entries(fieldNumberByMethod).flatMap(([method, fieldNumber]) => {
     const found = item[method];
-    return isObject(found) ? [messageField(fieldNumber, operation(found))] : [];
+    return isObject(found) ? [messageField(fieldNumber, encodeOperation(found))] : [];
   });
   return [
     ...operations,
@@ -64,7 +64,7 @@ function pathItem(item: unknown): EncodedField[] {
   ];
 }
 
-function operation(item: Record<string, unknown>): EncodedField[] {
+function encodeOperation(item: Record<string, unknown>): EncodedField[] {
   return [
     ...textFields(1, item.tags),
     ...textFields(5, item.operationId),

@@ -45,10 +45,10 @@ const patchTypes = [
   'application/strategic-merge-patch+json',
   'application/apply-patch+yaml',
 ];
-const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1';
+const metaPrefix = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 
 /** HTTP method and x-kubernetes-action of each verb in discovery. */
-const operations: Readonly<Record<string, readonly [method: string, action: string]>> = {
+const operationsByVerb: Readonly<Record<string, readonly [method: string, action: string]>> = {
   list: ['get', 'list'],
   create: ['post', 'post'],
   deletecollection: ['delete', 'deletecollection'],
@@ -64,12 +64,12 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const root = kind.group === '' ? '/api' : '/apis';
   const base = `${root}/${groupVersionOf(kind)}`;
   const collectionPath = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
-  const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
+  const verbs = kind.verbs.filter((verb) => operationsByVerb[verb] !== undefined);
   const context = { dialect, kind, hasName: false, schema: kind.schema, bodyGvk: gvkOf(kind) };
   const pathEntries: [string, object][] = [
     [
       collectionPath,
-      operationsOf(
+      buildPathItem(
         context,
         verbs.filter((verb) => collectionVerbs.includes(verb)),
       ),
@@ -77,14 +77,14 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   ];
   const objectVerbs = verbs.filter((verb) => !collectionVerbs.includes(verb));
   if (objectVerbs.length > 0)
-    pathEntries.push([`${collectionPath}/{name}`, operationsOf({ ...context, hasName: true }, objectVerbs)]);
+    pathEntries.push([`${collectionPath}/{name}`, buildPathItem({ ...context, hasName: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
-    pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, allNamespaces: true }, ['list'])]);
+    pathEntries.push([`${base}/${kind.resource}`, buildPathItem({ ...context, allNamespaces: true }, ['list'])]);
   for (const sub of kind.subresources)
     for (const { name: schema, bodyGvk } of subresourceBody(kind, sub))
       pathEntries.push([
         `${collectionPath}/{name}/${sub.name}`,
-        operationsOf({ ...context, hasName: true, schema, bodyGvk }, sub.verbs),
+        buildPathItem({ ...context, hasName: true, schema, bodyGvk }, sub.verbs),
       ]);
   return pathEntries;
 }
@@ -101,7 +101,7 @@ export function subresourceBody(
 }
 
 /** Returns names such as `io.k8s.api.core.v1.PodList`. Some kinds have no such type. */
-export function listSchema({ schema, listKind }: KindInfo): string {
+export function listSchemaName({ schema, listKind }: KindInfo): string {
   return `${schema.slice(0, schema.lastIndexOf('.'))}.${listKind}`;
 }
 
@@ -120,27 +120,27 @@ interface PathDependencies {
   readonly bodyGvk: ReturnType<typeof gvkOf>;
 }
 
-function operationsOf(context: PathDependencies, verbs: readonly string[]): object {
+function buildPathItem(context: PathDependencies, verbs: readonly string[]): object {
   const { dialect, kind, hasName, allNamespaces } = context;
-  const inPath = [
+  const pathParameters = [
     ...(hasName ? ['name'] : []),
     ...(kind.namespaced && allNamespaces !== true ? ['namespace'] : []),
   ];
   return {
     ...Object.fromEntries(
       verbs.flatMap((verb) => {
-        const methodAndAction = operations[verb];
-        return methodAndAction === undefined ? [] : [[methodAndAction[0], operation(context, methodAndAction[1])]];
+        const methodAndAction = operationsByVerb[verb];
+        return methodAndAction === undefined ? [] : [[methodAndAction[0], buildOperation(context, methodAndAction[1])]];
       }),
     ),
     parameters: [
-      ...inPath.map((name) => parameter(dialect, name, 'path', 'string')),
+      ...pathParameters.map((name) => parameter(dialect, name, 'path', 'string')),
       parameter(dialect, 'pretty', 'query', 'string'),
     ],
   };
 }
 
-function operation(context: PathDependencies, action: string): object {
+function buildOperation(context: PathDependencies, action: string): object {
   const { dialect, kind, schema, bodyGvk, allNamespaces } = context;
   const scope = kind.namespaced && allNamespaces !== true ? 'Namespaced' : '';
   const body = bodyOf(action, schema, kind);
@@ -192,18 +192,18 @@ function bodyOf(
   // kubectl uses this list to decide whether a kind supports strategic merge patches.
   const patches =
     kind.custom === undefined ? patchTypes : patchTypes.filter((type) => !/strategic/.test(type));
-  if (action === 'patch') return { schema: `${meta}.Patch`, types: patches, required: true };
+  if (action === 'patch') return { schema: `${metaPrefix}.Patch`, types: patches, required: true };
   if (action === 'delete' || action === 'deletecollection')
-    return { schema: `${meta}.DeleteOptions`, types: bodyMediaTypes, required: false };
+    return { schema: `${metaPrefix}.DeleteOptions`, types: bodyMediaTypes, required: false };
   return undefined;
 }
 
 function responseOf(action: string, schema: string, kind: KindInfo): string {
   if (action === 'list') {
-    const list = listSchema(kind);
+    const list = listSchemaName(kind);
     return hasType(list) ? list : schema;
   }
-  return action === 'delete' || action === 'deletecollection' ? `${meta}.Status` : schema;
+  return action === 'delete' || action === 'deletecollection' ? `${metaPrefix}.Status` : schema;
 }
 
 function parameter(dialect: Dialect, name: string, location: 'path' | 'query', type: QueryType): object {
@@ -215,6 +215,6 @@ function parameter(dialect: Dialect, name: string, location: 'path' | 'query', t
 }
 
 /** Types of request and response bodies that all kinds share. */
-export const commonTypes: readonly string[] = [`${meta}.DeleteOptions`, `${meta}.Status`];
+export const commonTypes: readonly string[] = [`${metaPrefix}.DeleteOptions`, `${metaPrefix}.Status`];
 /** A patch may have any structure. */
-export const patchSchema: readonly [string, object] = [`${meta}.Patch`, { type: 'object' }];
+export const patchSchema: readonly [string, object] = [`${metaPrefix}.Patch`, { type: 'object' }];

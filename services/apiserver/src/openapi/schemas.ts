@@ -4,7 +4,7 @@ import {
   fieldDescription,
   hasType,
   type KindInfo,
-  knowsField,
+  versionHasField,
   minorOf,
   objectType,
   rulesOf,
@@ -34,7 +34,7 @@ export function collectSchemas(
   kinds: readonly object[] = [],
 ): void {
   if (schemas[name] !== undefined || !hasType(name)) return;
-  const fields = [...objectType(name).values()].filter((field) => knowsField(cluster, name, field));
+  const fields = [...objectType(name).values()].filter((field) => versionHasField(cluster, name, field));
   const required = fields
     .filter((field) => field.requiredIn?.includes(minorOf(cluster)) ?? field.required)
     .map((field) => field.name);
@@ -55,7 +55,7 @@ export function collectSchemas(
     ...(kinds.length === 0 ? {} : { 'x-kubernetes-group-version-kind': kinds }),
   };
   for (const field of fields)
-    for (const typeName of namesIn(field.type)) collectSchemas(cluster, dialect, typeName, schemas);
+    for (const typeName of referencedTypes(field.type)) collectSchemas(cluster, dialect, typeName, schemas);
   for (const field of fields) {
     collectScalar(dialect, field.type, schemas);
     const anyJsonSchema = anyJsonSchemaOf(name, field.name);
@@ -70,9 +70,9 @@ function collectScalar(dialect: Dialect, type: FieldType, schemas: Schemas): voi
   if (name !== undefined) schemas[name] ??= tableOf(dialect)[type.scalar];
 }
 
-function namesIn(type: FieldType): string[] {
+function referencedTypes(type: FieldType): string[] {
   if (type.is === 'object') return [type.name];
-  return type.is === 'scalar' ? [] : namesIn(type.of);
+  return type.is === 'scalar' ? [] : referencedTypes(type.of);
 }
 
 function descriptionField(description: string | undefined): object {

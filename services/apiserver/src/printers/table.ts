@@ -46,12 +46,12 @@ export function tableHead(
 }
 
 function buildHead(columns: readonly Column[], options: Pick<TableOptions, 'metadata' | 'version'>) {
-  const listed = columns.filter(({ isUnlisted }) => !isUnlisted);
+  const listedColumns = columns.filter(({ isUnlisted }) => !isUnlisted);
   return {
     kind: 'Table',
     apiVersion: `meta.k8s.io/${options.version}`,
     metadata: options.metadata,
-    columnDefinitions: listed.map(
+    columnDefinitions: listedColumns.map(
       ({
         name,
         type = 'string',

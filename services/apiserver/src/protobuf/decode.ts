@@ -1,7 +1,7 @@
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import { isRecord } from '@kubelab/world/helpers';
 import { type RawField, rawFields } from './raw-fields.js';
-import { type FieldSpec, lookUp, type MessageSpec, messageOf } from './tables.js';
+import { type FieldSpec, findMessage, type MessageSpec, findKindMessage } from './tables.js';
 
 const depthMax = 64;
 const magic = [0x6b, 0x38, 0x73, 0x00] as const; // "k8s\0"
@@ -18,7 +18,7 @@ export function decodeProtobuf(body: Uint8Array): Record<string, unknown> {
   const unknown = [...rawFields(body.subarray(magic.length))];
   const typeMeta = [...rawFields(bytesField(unknown, 1))];
   const [apiVersion, kind] = [textOf(bytesField(typeMeta, 1)), textOf(bytesField(typeMeta, 2))];
-  const message = messageOf(apiVersion, kind);
+  const message = findKindMessage(apiVersion, kind);
   if (message === undefined) throw new ProtobufError(`no kind "${kind}" is registered for "${apiVersion}"`);
   return { apiVersion, kind, ...decodeMessage(message, bytesField(unknown, 2), 0) };
 }
@@ -33,7 +33,7 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
     if (field === undefined) continue; // A field of a later version. Protobuf ignores unknown fields.
     if (field.shape === 'map') {
       const entries = maps.get(field.name) ?? new Map<string, unknown>();
-      maps.set(field.name, entries.set(...mapEntry(field, spec.scope, raw, depth)));
+      maps.set(field.name, entries.set(...decodeMapEntry(field, spec.scope, raw, depth)));
       continue;
     }
     const value = decodeValue(field.type, spec.scope, raw, depth);
@@ -50,7 +50,7 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
 }
 
 /** Maps are encoded as a list of messages { 1 key, 2 value }. */
-function mapEntry(field: FieldSpec, scope: string, raw: RawField, depth: number): [string, unknown] {
+function decodeMapEntry(field: FieldSpec, scope: string, raw: RawField, depth: number): [string, unknown] {
   const entry = [...rawFields(asBytes(raw))];
   const value = entry.find((part) => part.number === 2) ?? { number: 2, value: new Uint8Array(0) };
   return [textOf(bytesField(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
@@ -59,7 +59,7 @@ function mapEntry(field: FieldSpec, scope: string, raw: RawField, depth: number)
 function decodeValue(type: string, scope: string, raw: RawField, depth: number): unknown {
   const special = scalars[type];
   if (special !== undefined) return special(raw);
-  const message = lookUp(type, scope);
+  const message = findMessage(type, scope);
   if (message === undefined) throw new ProtobufError(`the type ${type} is not known`);
   const value = decodeMessage(message, asBytes(raw), depth + 1);
   return unions[type]?.(value) ?? value;
@@ -75,29 +75,29 @@ const unions: Readonly<Record<string, (value: Record<string, unknown>) => unknow
 const scalars: Readonly<Record<string, (raw: RawField) => unknown>> = {
   string: (raw) => textOf(asBytes(raw)),
   bool: (raw) => raw.value !== 0n,
-  int32: integer,
-  int64: integer,
+  int32: decodeInteger,
+  int64: decodeInteger,
   float64: (raw) => {
     const bytes = asBytes(raw);
     if (bytes.byteLength !== 8) throw new ProtobufError('a number of eight bytes was expected');
     return new DataView(bytes.buffer, bytes.byteOffset, 8).getFloat64(0, true);
   },
-  JSON: (raw) => json(bytesField([...rawFields(asBytes(raw))], 1)),
+  JSON: (raw) => decodeJson(bytesField([...rawFields(asBytes(raw))], 1)),
   '[]byte': (raw) => Buffer.from(asBytes(raw)).toString('base64'),
   Time: (raw) => decodeTime(asBytes(raw), 0),
   MicroTime: (raw) => decodeTime(asBytes(raw), 6),
-  Duration: (raw) => `${Number(numberOf([...rawFields(asBytes(raw))], 1)) / 1e9}s`,
+  Duration: (raw) => `${Number(numberField([...rawFields(asBytes(raw))], 1)) / 1e9}s`,
   Quantity: (raw) => textOf(bytesField([...rawFields(asBytes(raw))], 1)),
   IntOrString: (raw) => {
     const fields = [...rawFields(asBytes(raw))];
-    return numberOf(fields, 1) === 0n ? Number(numberOf(fields, 2)) : textOf(bytesField(fields, 3));
+    return numberField(fields, 1) === 0n ? Number(numberField(fields, 2)) : textOf(bytesField(fields, 3));
   },
-  FieldsV1: (raw) => json(bytesField([...rawFields(asBytes(raw))], 1)),
-  RawExtension: (raw) => json(bytesField([...rawFields(asBytes(raw))], 1)),
+  FieldsV1: (raw) => decodeJson(bytesField([...rawFields(asBytes(raw))], 1)),
+  RawExtension: (raw) => decodeJson(bytesField([...rawFields(asBytes(raw))], 1)),
   ExtraValue: (raw) => [...rawFields(asBytes(raw))].map((part) => textOf(asBytes(part))),
 };
 
-function integer(raw: RawField): number {
+function decodeInteger(raw: RawField): number {
   if (typeof raw.value !== 'bigint') throw new ProtobufError('a number was expected');
   return Number(BigInt.asIntN(64, raw.value));
 }
@@ -110,15 +110,15 @@ const lastSecond = 253_402_300_799;
 function decodeTime(bytes: Uint8Array, decimals: 0 | 6): string | undefined {
   const fields = [...rawFields(bytes)];
   if (fields.length === 0) return undefined;
-  const seconds = Number(numberOf(fields, 1));
+  const seconds = Number(numberField(fields, 1));
   if (seconds < firstSecond || seconds > lastSecond) throw new ProtobufError('a time is out of range');
   const iso = new Date(seconds * 1000).toISOString().slice(0, 19);
   if (decimals === 0) return `${iso}Z`;
-  const micros = Math.floor(Number(numberOf(fields, 2)) / 1000);
+  const micros = Math.floor(Number(numberField(fields, 2)) / 1000);
   return `${iso}.${String(micros).padStart(6, '0')}Z`;
 }
 
-function json(bytes: Uint8Array): unknown {
+function decodeJson(bytes: Uint8Array): unknown {
   try {
     return bytes.byteLength === 0 ? undefined : JSON.parse(textOf(bytes));
   } catch (error) {
@@ -140,7 +140,7 @@ function bytesField(fields: readonly RawField[], fieldNumber: number): Uint8Arra
   return found === undefined ? new Uint8Array(0) : asBytes(found);
 }
 
-function numberOf(fields: readonly RawField[], fieldNumber: number): bigint {
+function numberField(fields: readonly RawField[], fieldNumber: number): bigint {
   const found = fields.find((field) => field.number === fieldNumber)?.value ?? 0n;
   if (typeof found !== 'bigint') throw new ProtobufError('a number was expected');
   return BigInt.asIntN(64, found);

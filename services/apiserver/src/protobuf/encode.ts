@@ -4,7 +4,7 @@
 import { isObject } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import { bytesWrittenBy, fieldEncodingsOf, requireObject, writeMessage, writer, writeText } from './fields.js';
-import { lookUp, type MessageSpec, messageOf } from './tables.js';
+import { findMessage, type MessageSpec, findKindMessage } from './tables.js';
 
 const magic = new TextEncoder().encode('k8s\0');
 
@@ -47,13 +47,13 @@ export function watchFrame(type: string, body: Uint8Array): Uint8Array {
  * The bytes before and after the items of a list that is encoded in several steps.
  * `itemsBytes` includes the items' prefixes.
  */
-export function listFrame(
+export function encodeListFrame(
   list: { readonly kind: string; readonly apiVersion: string; readonly metadata: object },
   itemsBytes: number,
 ): { readonly head: Uint8Array; readonly tail: Uint8Array } {
   const { kind, apiVersion, metadata } = list;
   // In meta.k8s.io/v1beta1, the items precede the metadata.
-  const metadataLast = listNumbers(apiVersion).items === 1;
+  const metadataLast = listFieldNumbers(apiVersion).items === 1;
   const listMeta = bytesWrittenBy(() => writeListMeta(apiVersion, metadata));
   const raw = listMeta.byteLength + itemsBytes;
   const head = bytesWrittenBy(() => {
@@ -70,7 +70,7 @@ export function listFrame(
 
 /** The tag and length that precede an item in a list of `apiVersion`. */
 export function itemPrefix(apiVersion: string, messageBytes: number): Uint8Array {
-  return bytesWrittenBy(() => writer.prefix(listNumbers(apiVersion).items, messageBytes));
+  return bytesWrittenBy(() => writer.prefix(listFieldNumbers(apiVersion).items, messageBytes));
 }
 
 /** The last fields of runtime.Unknown: contentEncoding and contentType. Go writes both, although empty. */
@@ -82,10 +82,10 @@ function typeOf(object: object): { apiVersion: string; kind: string } {
   throw new ProtobufError('the object has no apiVersion and kind');
 }
 
-function writeEnvelope(apiVersion: string, kind: string, message: () => void): void {
+function writeEnvelope(apiVersion: string, kind: string, writeBody: () => void): void {
   writer.bytes(unknownEnd);
   const sizeBefore = writer.size;
-  message();
+  writeBody();
   writer.prefix(2, writer.size - sizeBefore);
   writeTypeMeta(apiVersion, kind);
   writer.bytes(magic);
@@ -99,39 +99,39 @@ function writeTypeMeta(apiVersion: string, kind: string): void {
 }
 
 function writeObject(apiVersion: string, kind: string, object: object): void {
-  const spec = messageOf(apiVersion, kind);
+  const spec = findKindMessage(apiVersion, kind);
   const values: Record<string, unknown> = isObject(object) ? object : {};
   if (spec === undefined) writeWholeList(apiVersion, kind, values);
   else writeMessage(fieldEncodingsOf(spec), values, 0);
 }
 
 function writeWholeList(apiVersion: string, kind: string, values: Readonly<Record<string, unknown>>): void {
-  const item = itemKindOf(apiVersion, kind);
-  if (item === undefined) throw new ProtobufError(`no kind "${kind}" is registered for "${apiVersion}"`);
-  const { items, metadata } = listNumbers(apiVersion);
-  if (metadata > items) writeListMeta(apiVersion, values.metadata);
+  const itemSpec = itemSpecOf(apiVersion, kind);
+  if (itemSpec === undefined) throw new ProtobufError(`no kind "${kind}" is registered for "${apiVersion}"`);
+  const { items: itemsNumber, metadata: metadataNumber } = listFieldNumbers(apiVersion);
+  if (metadataNumber > itemsNumber) writeListMeta(apiVersion, values.metadata);
   const listItems = Array.isArray(values.items) ? values.items : [];
   for (let index = listItems.length - 1; index >= 0; index -= 1) {
     const sizeBefore = writer.size;
-    writeMessage(fieldEncodingsOf(item), requireObject(listItems[index], 'items'), 0);
-    writer.prefix(items, writer.size - sizeBefore);
+    writeMessage(fieldEncodingsOf(itemSpec), requireObject(listItems[index], 'items'), 0);
+    writer.prefix(itemsNumber, writer.size - sizeBefore);
   }
-  if (metadata < items) writeListMeta(apiVersion, values.metadata);
+  if (metadataNumber < itemsNumber) writeListMeta(apiVersion, values.metadata);
 }
 
-function itemKindOf(apiVersion: string, kind: string): MessageSpec | undefined {
-  return kind.endsWith('List') ? messageOf(apiVersion, kind.slice(0, -'List'.length)) : undefined;
+function itemSpecOf(apiVersion: string, kind: string): MessageSpec | undefined {
+  return kind.endsWith('List') ? findKindMessage(apiVersion, kind.slice(0, -'List'.length)) : undefined;
 }
 
 /** Only in PartialObjectMetadataList of meta.k8s.io/v1beta1, the items precede the metadata. */
-function listNumbers(apiVersion: string): { readonly metadata: number; readonly items: number } {
+function listFieldNumbers(apiVersion: string): { readonly metadata: number; readonly items: number } {
   return apiVersion === 'meta.k8s.io/v1beta1' ? { metadata: 2, items: 1 } : { metadata: 1, items: 2 };
 }
 
 function writeListMeta(apiVersion: string, metadata: unknown): void {
-  const spec = lookUp('ListMeta', 'meta/v1');
+  const spec = findMessage('ListMeta', 'meta/v1');
   if (spec === undefined) throw new ProtobufError('the type ListMeta is not known');
   const sizeBefore = writer.size;
   writeMessage(fieldEncodingsOf(spec), isObject(metadata) ? metadata : {}, 0);
-  writer.prefix(listNumbers(apiVersion).metadata, writer.size - sizeBefore);
+  writer.prefix(listFieldNumbers(apiVersion).metadata, writer.size - sizeBefore);
 }

@@ -1,7 +1,7 @@
-import { interned, isObject, jsonText } from '@kubelab/api';
+import { internString, isObject, jsonText } from '@kubelab/api';
 import { ProtobufError, ProtobufWriter } from '@kubelab/wire/protobuf';
 import { goJsonText } from './go-json.js';
-import { type FieldSpec, lookUp, type MessageSpec } from './tables.js';
+import { type FieldSpec, findMessage, type MessageSpec } from './tables.js';
 
 const depthMax = 64;
 
@@ -57,7 +57,7 @@ export function fieldEncodingsOf(spec: MessageSpec): FieldEncodings {
   const encodings = fields.map(({ name, number, shape, type, embedded, pointer }) => {
     const { wireType, write } = encodingOf(type, spec.scope);
     const hasZeroValue = shape !== 'list' && shape !== 'map' && !pointer && type !== '[]byte';
-    return { name: interned(name), number, shape, type, embedded, hasZeroValue, wireType, write };
+    return { name: internString(name), number, shape, type, embedded, hasZeroValue, wireType, write };
   });
   encodingsBySpec.set(spec, encodings);
   return encodings;
@@ -65,13 +65,13 @@ export function fieldEncodingsOf(spec: MessageSpec): FieldEncodings {
 
 /** Returns the message of a type whose JSON is an object with the same fields. */
 export function plainMessage(type: string, scope: string): MessageSpec | undefined {
-  return type in scalars || type in unions ? undefined : lookUp(type, scope);
+  return type in scalars || type in unions ? undefined : findMessage(type, scope);
 }
 
 function encodingOf(type: string, scope: string): Encoding {
   const special = scalars[type];
   if (special !== undefined) return special;
-  const message = lookUp(type, scope);
+  const message = findMessage(type, scope);
   if (message === undefined) throw new ProtobufError(`the type ${type} is not known`);
   const union = unions[type];
   const write: WriteValue = (value, name, depth) =>
@@ -115,7 +115,7 @@ export function writeField(field: FieldEncoding, value: unknown, depth: number, 
 
 /** Writes each element separately. Kubernetes does not pack numbers either. */
 function writeList(field: FieldEncoding, value: unknown, depth: number): void {
-  if (!Array.isArray(value)) throw mismatch(field.name, 'a list');
+  if (!Array.isArray(value)) throw typeMismatch(field.name, 'a list');
   for (let index = value.length - 1; index >= 0; index -= 1) writeField(field, value[index] ?? undefined, depth);
 }
 
@@ -144,10 +144,10 @@ function writeNumber(number: number, value: number): void {
 
 /* ---------------------------------------------------------------- values */
 
-const integer: Encoding = {
+const integerEncoding: Encoding = {
   wireType: 0,
   write: (value = 0, name) => {
-    if (typeof value !== 'number' || !Number.isInteger(value)) throw mismatch(name, 'an integer');
+    if (typeof value !== 'number' || !Number.isInteger(value)) throw typeMismatch(name, 'an integer');
     writer.varint(value);
   },
 };
@@ -158,10 +158,10 @@ const embeddedJson: Encoding = {
   write: (value) => value === undefined || writeText(1, jsonText(value)),
 };
 
-const items: Encoding = {
+const stringListEncoding: Encoding = {
   wireType: 2,
   write: (value = [], name) => {
-    if (!Array.isArray(value)) throw mismatch(name, 'a list');
+    if (!Array.isArray(value)) throw typeMismatch(name, 'a list');
     for (let index = value.length - 1; index >= 0; index -= 1) writeText(1, requireString(value[index], name));
   },
 };
@@ -171,16 +171,16 @@ const scalars: Readonly<Record<string, Encoding>> = {
   bool: {
     wireType: 0,
     write: (value = false, name) => {
-      if (typeof value !== 'boolean') throw mismatch(name, 'a boolean');
+      if (typeof value !== 'boolean') throw typeMismatch(name, 'a boolean');
       writer.byte(value ? 1 : 0);
     },
   },
-  int32: integer,
-  int64: integer,
+  int32: integerEncoding,
+  int64: integerEncoding,
   float64: {
     wireType: 1,
     write: (value = 0, name) => {
-      if (typeof value !== 'number') throw mismatch(name, 'a number');
+      if (typeof value !== 'number') throw typeMismatch(name, 'a number');
       writer.double(value);
     },
   },
@@ -200,7 +200,7 @@ const scalars: Readonly<Record<string, Encoding>> = {
     wireType: 2,
     write: (value = 0, name) => {
       if (typeof value !== 'number' && typeof value !== 'string')
-        throw mismatch(name, 'a number or a string');
+        throw typeMismatch(name, 'a number or a string');
       writeText(3, typeof value === 'string' ? value : '');
       writeNumber(2, typeof value === 'number' ? value : 0);
       writeNumber(1, typeof value === 'number' ? 0 : 1);
@@ -209,8 +209,8 @@ const scalars: Readonly<Record<string, Encoding>> = {
   JSON: embeddedJson,
   FieldsV1: embeddedJson,
   RawExtension: { wireType: 2, write: (value) => value === undefined || writeText(1, goJsonText(value)) },
-  ExtraValue: items,
-  Verbs: items,
+  ExtraValue: stringListEncoding,
+  Verbs: stringListEncoding,
 };
 
 /** Messages that have several possible forms in JSON: parts of a custom resource's schema. */
@@ -230,7 +230,7 @@ function writeTime(value: unknown, name: string, precision: 'seconds' | 'microse
   if (value === undefined || value === '0001-01-01T00:00:00Z') return;
   const text = requireString(value, name);
   const ms = Date.parse(text);
-  if (Number.isNaN(ms)) throw mismatch(name, 'a time');
+  if (Number.isNaN(ms)) throw typeMismatch(name, 'a time');
   const fraction = /\.(\d{1,6})/.exec(text)?.[1] ?? '';
   writeNumber(2, precision === 'seconds' ? 0 : Number(fraction.padEnd(6, '0')) * 1000);
   writeNumber(1, Math.floor(ms / 1000));
@@ -238,14 +238,14 @@ function writeTime(value: unknown, name: string, precision: 'seconds' | 'microse
 
 function requireString(value: unknown, name: string): string {
   if (typeof value === 'string') return value;
-  throw mismatch(name, 'a string');
+  throw typeMismatch(name, 'a string');
 }
 
 export function requireObject(value: unknown, name: string): Readonly<Record<string, unknown>> {
   if (isObject(value)) return value;
-  throw mismatch(name, 'an object');
+  throw typeMismatch(name, 'an object');
 }
 
-function mismatch(name: string, expectedType: string): ProtobufError {
+function typeMismatch(name: string, expectedType: string): ProtobufError {
   return new ProtobufError(`the field ${name} is not ${expectedType}`);
 }

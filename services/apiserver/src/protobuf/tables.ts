@@ -24,7 +24,7 @@ export interface MessageSpec {
 const parsed = new Map<string, MessageSpec>();
 
 /** Looks for a type in the group of the containing message, then in meta, then in core. */
-export function lookUp(type: string, scope: string): MessageSpec | undefined {
+export function findMessage(type: string, scope: string): MessageSpec | undefined {
   const scopes = scope === 'meta/v1' ? [scope] : [scope, 'meta/v1', 'core/v1'];
   const definingScope = scopes.find((scope) => messages[`${scope}.${type}`] !== undefined);
   if (definingScope === undefined) return undefined;
@@ -38,9 +38,9 @@ export function lookUp(type: string, scope: string): MessageSpec | undefined {
  * Returns the message of a kind. The tables use the first label of a group: rbac
  * for rbac.authorization.k8s.io.
  */
-export function messageOf(apiVersion: string, kind: string): MessageSpec | undefined {
+export function findKindMessage(apiVersion: string, kind: string): MessageSpec | undefined {
   const [group = '', version = ''] = apiVersion.includes('/') ? apiVersion.split('/') : ['core', apiVersion];
-  return lookUp(kind, `${group.split('.')[0] ?? group}/${version}`);
+  return findMessage(kind, `${group.split('.')[0] ?? group}/${version}`);
 }
 
 /** Parses a row such as `1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T`. */

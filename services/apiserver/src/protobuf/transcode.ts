@@ -9,7 +9,7 @@ import {
   writer,
 } from './fields.js';
 import { hasText, openBrace, openBracket, parseToken, quote, type Token, tokenAt } from './json-tokens.js';
-import { type MessageSpec, messageOf } from './tables.js';
+import { type MessageSpec, findKindMessage } from './tables.js';
 
 /**
  * Converts JSON that this apiserver wrote directly to protobuf. The result equals that of encodeMessage().
@@ -49,7 +49,7 @@ function layoutOfKind(kind: KindInfo): Layout | undefined {
   if (!layouts.has(kind)) {
     // CRD schemas are recursive, and contain integers that JSON.parse would round.
     const isSupported = kind.custom === undefined && kind.kind !== 'CustomResourceDefinition';
-    const spec = isSupported ? messageOf(groupVersionOf(kind), kind.kind) : undefined;
+    const spec = isSupported ? findKindMessage(groupVersionOf(kind), kind.kind) : undefined;
     layouts.set(kind, spec && layoutOf(spec));
   }
   return layouts.get(kind);
@@ -86,7 +86,7 @@ const startOfNull = 0x6e;
 function writeObject(layout: Layout, json: Buffer, object: Token): void {
   const valueTokens = new Array<Token | undefined>(layout.members.length);
   for (let value = object.lastChild; value?.previous !== undefined; value = value.previous.previous) {
-    const member = memberOf(layout, json, value.previous);
+    const member = findMember(layout, json, value.previous);
     if (member !== undefined && json[value.start] !== startOfNull) valueTokens[member.index] = value;
   }
   for (const member of layout.members) {
@@ -108,7 +108,7 @@ function nameHash(bytes: Uint8Array, start: number, end: number): number {
   return ((end - start) << 8) | (bytes[start] ?? 0);
 }
 
-function memberOf({ byNameHash }: Layout, json: Buffer, key: Token): Member | undefined {
+function findMember({ byNameHash }: Layout, json: Buffer, key: Token): Member | undefined {
   const candidates = byNameHash.get(nameHash(json, key.start + 1, key.end - 1));
   if (candidates === undefined) return undefined;
   for (const member of candidates) if (hasText(json, key, member.name)) return member;

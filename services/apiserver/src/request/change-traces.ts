@@ -41,7 +41,7 @@ export class WriteTraceSampler {
   }
 
   /** Whether this request is traced regardless of the sampling rate. */
-  keeps(request: RequestHead): boolean {
+  shouldSample(request: RequestHead): boolean {
     return isUserWrite(request) && this.#isWithinLimit();
   }
 

@@ -71,7 +71,7 @@ export interface ApiReply {
    * A shortcut for the reader of a streamed body. While the reader waits for the next chunk, new chunks are
    * passed to `take` without any promise. The body still yields the chunks for which `take` returns false.
    */
-  readonly offerChunks?: (take: (chunk: StreamChunk) => boolean) => void;
+  readonly setChunkSink?: (take: (chunk: StreamChunk) => boolean) => void;
   /** Returns the object in the body for the audit log, or undefined if it is too large. */
   readonly value?: () => unknown;
   /**

@@ -71,8 +71,8 @@ export function requestInfo(method: Method, path: string, query: Query): Request
     .filter((part) => part !== '')
     .map(decodePart);
   const isCore = parts[0] === 'api' && parts.length >= 3;
-  const isGroup = parts[0] === 'apis' && parts.length >= 4;
-  if (!isCore && !isGroup) return { resource: false, verb: method.toLowerCase(), path };
+  const isNamedGroup = parts[0] === 'apis' && parts.length >= 4;
+  if (!isCore && !isNamedGroup) return { resource: false, verb: method.toLowerCase(), path };
   const [group = '', version = ''] = isCore ? ['', parts[1]] : [parts[1], parts[2]];
   let rest = parts.slice(isCore ? 2 : 3);
   const watchPrefix = rest[0] === 'watch';

@@ -22,7 +22,7 @@ export function deriveTraceContext(
 ): Pick<ApiCall, 'trace' | 'parent'> {
   if (parseTraceparent(received) === undefined || received === undefined) {
     const trace = tracer.root();
-    return { trace: changes.keeps(request) ? sampledTraceparent(trace) : trace, parent: undefined };
+    return { trace: changes.shouldSample(request) ? sampledTraceparent(trace) : trace, parent: undefined };
   }
   // Unsampled traces get no span, so their context is passed on unchanged.
   return {

@@ -10,10 +10,10 @@ export const requestTimeoutMs = 60_000;
 export function readTimeoutMs(query: Query): number {
   const text = query.timeout?.[0] ?? '';
   if (text === '') return requestTimeoutMs;
-  const nanos = parseDurationNanos(text);
-  if (typeof nanos === 'string')
-    throw statusErrors.badRequest(`invalid timeout specified in the request URL - ${nanos}`);
-  return nanos <= 0n ? requestTimeoutMs : Math.min(Number(nanos) / 1e6, requestTimeoutMs);
+  const nanosOrError = parseDurationNanos(text);
+  if (typeof nanosOrError === 'string')
+    throw statusErrors.badRequest(`invalid timeout specified in the request URL - ${nanosOrError}`);
+  return nanosOrError <= 0n ? requestTimeoutMs : Math.min(Number(nanosOrError) / 1e6, requestTimeoutMs);
 }
 
 /** Rejects with Timeout (504) if the work takes longer than `timeoutMs`. */

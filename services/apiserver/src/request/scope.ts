@@ -59,7 +59,7 @@ export interface RequestScope {
    * Skips admission webhooks and policies. Set for writes caused by a request that they have already
    * admitted, such as the deletion after an Eviction, and some of the server's own writes.
    */
-  readonly isReviewed?: true;
+  readonly skipsWebhooks?: true;
   readonly signal: AbortSignal | undefined;
   /** Absent if the request is not audited. */
   readonly annotate?: Annotate | undefined;

@@ -51,11 +51,11 @@ export class ChangeJournal {
     const { journal, instance } = this.#telemetry;
     const { writes } = write.scope;
     if (writes !== undefined && writes.length < writesPerRequestMax) writes.push(write);
-    if (!journal.isKept) return;
-    const isRoutine = isHeartbeat(write);
-    if (isRoutine && write.kind === leaseKind) return;
+    if (!journal.isEnabled) return;
+    const isHeartbeatWrite = isHeartbeat(write);
+    if (isHeartbeatWrite && write.kind === leaseKind) return;
     const change = changeOf(write, instance);
-    if (isRoutine) {
+    if (isHeartbeatWrite) {
       // A Node's heartbeat is recorded without the object. The next change names this revision as `previous`,
       // and would otherwise seem to follow a lost write.
       const record: ChangeRecord = { heartbeats: 1, ...change };
@@ -65,7 +65,7 @@ export class ChangeJournal {
     const value = write.value ?? storedText(write.kind, write.object);
     journal.addLazy(
       'changes',
-      lazyJournalLine(change, value, this.#involvedPod(write.object)),
+      lazyJournalLine(change, value, this.#findInvolvedPod(write.object)),
       recordBytes + value.length,
     );
   }
@@ -74,7 +74,7 @@ export class ChangeJournal {
    * Returns the pod that a Warning Event refers to. How much of the Event's message is redacted depends on
    * whether that pod uses Secrets.
    */
-  #involvedPod({ type, involvedObject, regarding }: KubeObject): KubeObject | undefined {
+  #findInvolvedPod({ type, involvedObject, regarding }: KubeObject): KubeObject | undefined {
     const reference = involvedObject ?? regarding;
     if (type !== 'Warning' || !isObject(reference) || reference.kind !== 'Pod') return undefined;
     const pod = this.#findPod?.(String(reference.namespace), String(reference.name));
@@ -147,12 +147,12 @@ function isHeartbeat({ kind, before, object, value }: Write): boolean {
   if (kind !== leaseKind && kind !== nodeKind) return false;
   if (!isEqualExcept(before.metadata, object.metadata, ['managedFields', 'resourceVersion'])) return false;
   if (kind === leaseKind) return isEqualExcept(before.spec, object.spec, ['renewTime']);
-  const [oldConditions, now] = [conditionsOf(before), conditionsOf(object)];
+  const [oldConditions, newConditions] = [conditionsOf(before), conditionsOf(object)];
   return (
     deepEqual(before.spec, object.spec) &&
     isEqualExcept(before.status, object.status, ['conditions']) &&
-    oldConditions.length === now.length &&
-    oldConditions.every((condition, at) => isEqualExcept(condition, now[at], ['lastHeartbeatTime']))
+    oldConditions.length === newConditions.length &&
+    oldConditions.every((condition, at) => isEqualExcept(condition, newConditions[at], ['lastHeartbeatTime']))
   );
 }
 
@@ -160,8 +160,8 @@ function conditionsOf({ status }: KubeObject): readonly unknown[] {
   return isObject(status) && Array.isArray(status.conditions) ? status.conditions : [];
 }
 
-function isEqualExcept(a: unknown, b: unknown, ignored: readonly string[]): boolean {
+function isEqualExcept(a: unknown, b: unknown, ignoredKeys: readonly string[]): boolean {
   if (!isObject(a) || !isObject(b)) return a === b;
-  const isEqual = (key: string) => ignored.includes(key) || deepEqual(a[key], b[key]);
+  const isEqual = (key: string) => ignoredKeys.includes(key) || deepEqual(a[key], b[key]);
   return Object.keys(a).every(isEqual) && Object.keys(b).every((key) => key in a || isEqual(key));
 }

@@ -21,8 +21,8 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
     if (isObject(entry.fieldsV1)) entry.fieldsV1 = withAtomicItems(entry.fieldsV1, kind.custom === undefined);
     // In earlier releases, kubelab's components used short field manager names, such as `scheduler` for
     // `kube-scheduler`, but only in updates of built-in kinds.
-    const isOurs = kind.custom === undefined && entry.operation === 'Update';
-    if (isOurs && typeof entry.manager === 'string') entry.manager = programName(entry.manager);
+    const mayBeLegacyManager = kind.custom === undefined && entry.operation === 'Update';
+    if (mayBeLegacyManager && typeof entry.manager === 'string') entry.manager = programName(entry.manager);
   }
 }
 

@@ -21,10 +21,10 @@ import { rangePage } from './range-page.js';
 import { kindsReadByServer } from './read-by-server.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
-import { isReadAsStored, isStoredAs, readBack } from './stored-form.js';
+import { isReadAsStored, matchesStoredValue, readBack } from './stored-form.js';
 import {
   isStoredAsServed,
-  lineOfValue,
+  jsonLineOfValue,
   type ReadObject,
   rememberWritten,
   WrittenValue,
@@ -266,7 +266,7 @@ export class Storage {
     const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
     const [kv] = (await withStatusErrors(this.store.range({ key }))).kvs;
     if (kv?.modRevision !== revisionOf(object)) return false;
-    return isReadAsStored(kind) || isStoredAs(kind, object, kv);
+    return isReadAsStored(kind) || matchesStoredValue(kind, object, kv);
   }
 
   /** Like get(), for a response: most clients want JSON, which needs no decoding. */
@@ -280,7 +280,7 @@ export class Storage {
     const decoded = isCached ? undefined : decodeStored(kind, kv);
     return {
       object: () => decoded ?? decodeStored(kind, kv),
-      line: () => (isStoredAsServed(kind) ? lineOfValue(kv.value, kv.modRevision) : undefined),
+      line: () => (isStoredAsServed(kind) ? jsonLineOfValue(kv.value, kv.modRevision) : undefined),
     };
   }
 
@@ -436,7 +436,7 @@ export class Storage {
         if (succeeded) return { revision: header.revision, timeMs: sentMs };
         conditionFailed = true;
       } catch (error) {
-        if (!isAmbiguous(error) || attempt >= writeAttemptsMax) throw asStatus(error);
+        if (!hasUnknownOutcome(error) || attempt >= writeAttemptsMax) throw asStatus(error);
         mayBeApplied = true;
         timeMs = sentMs;
       }
@@ -462,7 +462,7 @@ export function revisionOf(object: KubeObject): number {
   return Number(object.metadata.resourceVersion ?? 0);
 }
 
-function isAmbiguous(error: unknown): boolean {
+function hasUnknownOutcome(error: unknown): boolean {
   return error instanceof StoreError && error.mayHaveExecuted;
 }
 

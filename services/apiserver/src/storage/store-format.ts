@@ -1,4 +1,4 @@
-import { downgradeErrorText, minorInRecord, storeRecord } from '@kubelab/api';
+import { downgradeErrorText, kubernetesMinorInRecord, storeRecord } from '@kubelab/api';
 import type { Store } from '@kubelab/store';
 import { bytesOf, internalPrefix } from './keys.js';
 
@@ -21,7 +21,7 @@ export async function ensureStoreFormat(store: Store, serverMinor: number, revis
   const [response] = responses;
   const record = response?.type === 'range' ? response.kvs[0] : undefined;
   if (succeeded || record === undefined) return succeeded;
-  const stored = minorInRecord('the store', record.value);
+  const stored = kubernetesMinorInRecord('the store', record.value);
   const reason = downgradeErrorText({ stored, wanted: serverMinor });
   if (reason !== undefined) throw new DowngradeError(reason);
   return stored < serverMinor && ensureStoreFormat(store, serverMinor, record.modRevision);

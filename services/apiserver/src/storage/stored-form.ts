@@ -16,7 +16,7 @@ export function isReadAsStored({ custom, kind }: KindInfo): boolean {
 }
 
 /** For kinds that are not read as stored: whether writing `object` would leave the stored value as it is. */
-export async function isStoredAs(
+export async function matchesStoredValue(
   kind: KindInfo,
   object: KubeObject,
   { value, version }: KeyValue,

@@ -36,7 +36,7 @@ export function jsonOfValue(value: Uint8Array, revision: number): Uint8Array | u
 }
 
 /** Like jsonOfValue, with a line feed at the end: the body of a response. */
-export function lineOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
+export function jsonLineOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
   return withRevision(value, revision, (size) => Buffer.allocUnsafe(size));
 }
 

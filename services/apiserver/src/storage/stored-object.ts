@@ -56,7 +56,7 @@ export class StoredObject {
   #object: KubeObject | undefined;
   #json: Uint8Array | undefined;
   #rawValue: Uint8Array | undefined;
-  #message: Uint8Array | undefined;
+  #protobufMessage: Uint8Array | undefined;
   /** Encoded watch events by form. Undefined unless a change of this object is being delivered. */
   #encodedEvents: Map<string, Uint8Array> | undefined;
   #packed: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
@@ -84,7 +84,7 @@ export class StoredObject {
       stored.#packed = { block, start, end };
       stored.#object = undefined;
       stored.#json = undefined;
-      stored.#message = undefined;
+      stored.#protobufMessage = undefined;
       start = end;
     }
   }
@@ -150,10 +150,10 @@ export class StoredObject {
   }
 
   /** Returns the protobuf message, which is created once and then shared. */
-  message(encode: () => Uint8Array): Uint8Array {
+  protobufMessage(encode: () => Uint8Array): Uint8Array {
     if (this.isPacked) return encode();
-    this.#message ??= encode();
-    return this.#message;
+    this.#protobufMessage ??= encode();
+    return this.#protobufMessage;
   }
 
   /** Until endDelivery(), all watchers share the encoded watch events. */
@@ -170,9 +170,9 @@ export class StoredObject {
   encodedEvent(form: string, encode: () => Uint8Array): Uint8Array {
     const cachedEvent = this.#encodedEvents?.get(form);
     if (cachedEvent !== undefined) return cachedEvent;
-    const made = encode();
-    this.#encodedEvents?.set(form, made);
-    return made;
+    const newEvent = encode();
+    this.#encodedEvents?.set(form, newEvent);
+    return newEvent;
   }
 
   /**
@@ -180,7 +180,7 @@ export class StoredObject {
    * because no new watch will need it.
    */
   forgetEncoded(): void {
-    this.#message = undefined;
+    this.#protobufMessage = undefined;
     if (this.#object !== undefined) this.#json = undefined;
   }
 }

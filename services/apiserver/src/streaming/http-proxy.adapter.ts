@@ -75,14 +75,14 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
       upgrade: { ...upgrade, socket: upgraded.socket, close },
     };
   }
-  const links = linkContextOf(call, target);
-  const { headers, repeated } = responseHeaders(response, links);
-  const decoder = links === undefined ? undefined : htmlDecoder(call, headers);
-  if (links === undefined || decoder === undefined)
+  const linkContext = linkContextOf(call, target);
+  const { headers, repeated } = responseHeaders(response, linkContext);
+  const decoder = linkContext === undefined ? undefined : htmlDecoder(call, headers);
+  if (linkContext === undefined || decoder === undefined)
     return { code: response.statusCode ?? 502, headers, repeated, body: streamChunks(response, target) };
   // The length of the rewritten page is not known.
   const { 'content-length': _length, 'content-encoding': _encoding, ...pageHeaders } = headers;
-  const page = new HtmlLinkRewriter((link) => proxiedLink(link, links));
+  const page = new HtmlLinkRewriter((link) => proxiedLink(link, linkContext));
   const body = rewriteLinks(streamChunks(decoder(response), target), page);
   return { code: response.statusCode ?? 502, headers: pageHeaders, repeated, body };
 }
@@ -100,17 +100,17 @@ export function formatUpgradeHead({ statusMessage = '', rawHeaders }: IncomingMe
 
 function responseHeaders(
   { headersDistinct }: IncomingMessage,
-  links: LinkContext | undefined,
+  linkContext: LinkContext | undefined,
 ): Required<Pick<ApiReply, 'headers' | 'repeated'>> {
   const headers: Record<string, string> = {};
   const repeated: Record<string, readonly string[]> = {};
   for (const [name, values = []] of Object.entries(headersDistinct)) {
-    if (hopByHopHeaders.has(name) || (links !== undefined && corsHeaders.has(name))) continue;
+    if (hopByHopHeaders.has(name) || (linkContext !== undefined && corsHeaders.has(name))) continue;
     headers[name] = values.join(', ');
     if (values.length > 1) repeated[name] = values;
   }
-  if (links !== undefined && headers.location !== undefined)
-    headers.location = proxiedLink(headers.location, links);
+  if (linkContext !== undefined && headers.location !== undefined)
+    headers.location = proxiedLink(headers.location, linkContext);
   return { headers, repeated };
 }
 

@@ -76,13 +76,13 @@ export class HtmlLinkRewriter {
   /** Returns the part of the page that is complete. */
   push(text: string): string {
     const page = this.#unparsedText + text;
-    const lower = page.toLowerCase();
+    const lowerCasePage = page.toLowerCase();
     const output: string[] = [];
     let offset = 0;
     for (
-      let token = this.#nextToken(page, lower, offset);
+      let token = this.#nextToken(page, lowerCasePage, offset);
       token !== undefined;
-      token = this.#nextToken(page, lower, offset)
+      token = this.#nextToken(page, lowerCasePage, offset)
     ) {
       output.push(token.text);
       offset = token.end;
@@ -99,15 +99,15 @@ export class HtmlLinkRewriter {
   /** Returns undefined if more of the page is needed. */
   #nextToken(
     page: string,
-    lower: string,
+    lowerCasePage: string,
     offset: number,
   ): { readonly text: string; readonly end: number } | undefined {
     if (offset >= page.length) return undefined;
     const textUpTo = (end: number) => ({ text: page.slice(offset, end), end });
     if (this.#terminator !== '') {
-      const end = lower.indexOf(this.#terminator, offset);
-      const keep = Math.max(offset, page.length - this.#terminator.length + 1);
-      if (end < 0) return keep > offset ? textUpTo(keep) : undefined;
+      const end = lowerCasePage.indexOf(this.#terminator, offset);
+      const safeEnd = Math.max(offset, page.length - this.#terminator.length + 1);
+      if (end < 0) return safeEnd > offset ? textUpTo(safeEnd) : undefined;
       this.#terminator = '';
       return textUpTo(end + 1);
     }
@@ -128,9 +128,9 @@ export class HtmlLinkRewriter {
     return { text: this.#rewriteTag(tag, getField(linkAttributes, name)), end };
   }
 
-  #rewriteTag(tag: string, links: string | undefined): string {
-    if (links === undefined) return tag;
-    const attributeNames = links.split(' ');
+  #rewriteTag(tag: string, attributeList: string | undefined): string {
+    if (attributeList === undefined) return tag;
+    const attributeNames = attributeList.split(' ');
     return tag.replace(
       /([\s/"'])([^\s"'<>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g,
       (whole, before: string, name: string, equals: string, value: string) => {

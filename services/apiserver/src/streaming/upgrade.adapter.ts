@@ -60,7 +60,7 @@ export async function serveUpgrade(
     socket.write(
       `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: ${protocol}\r\n\r\n`,
     );
-    runDetached(overSpdy(world, socketTransport(world, socket, head), upgrade));
+    runDetached(serveOverSpdy(world, socketTransport(world, socket, head), upgrade));
     return undefined;
   }
   acceptWebSocket(request, socket, head, protocol, (ws) => {
@@ -93,7 +93,7 @@ function pipeConnections(
 /** The upgrades whose protocol the apiserver speaks itself. */
 type StreamUpgrade = Exclude<Upgrade, { type: 'connection' }>;
 
-function overSpdy(world: World, transport: ByteTransport, upgrade: StreamUpgrade): Promise<void> {
+function serveOverSpdy(world: World, transport: ByteTransport, upgrade: StreamUpgrade): Promise<void> {
   if (upgrade.type === 'portForward') return portForwardOverSpdy(transport, upgrade);
   return relayCommandOverSpdy(world, transport, upgrade);
 }

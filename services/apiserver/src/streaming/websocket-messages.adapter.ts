@@ -24,14 +24,14 @@ const byteProtocols = ['binary.k8s.io', base64Protocol];
  * Sends a streamed response as messages. Resolves when the stream or the connection has ended. Sending waits
  * for a slow client; the producer of the body must limit how much data it buffers meanwhile.
  */
-export function messagesOverWebSocket(client: UpgradeRequest, response: StreamedReply): Promise<void> {
+export function streamOverWebSocket(client: UpgradeRequest, response: StreamedReply): Promise<void> {
   const { request, socket, head } = client;
-  const offered = offeredProtocols(request);
+  const clientProtocols = offeredProtocols(request);
   const isLog = response.messages === 'bytes';
-  const protocol = (isLog ? offered.find((name) => byteProtocols.includes(name)) : offered[0]) ?? '';
+  const protocol = (isLog ? clientProtocols.find((name) => byteProtocols.includes(name)) : clientProtocols[0]) ?? '';
   const isProtobuf = !isLog && response.headers['content-type'] !== 'application/json';
   const binary = isProtobuf || (isLog && protocol !== base64Protocol);
-  const message = (bytes: Uint8Array): Uint8Array | string => {
+  const toMessage = (bytes: Uint8Array): Uint8Array | string => {
     if (isLog) return binary ? bytes : Buffer.from(bytes).toString('base64');
     // Strip the 4-byte length of a protobuf event: a WebSocket message has its own length.
     return isProtobuf ? bytes.subarray(4) : bytes;
@@ -41,7 +41,7 @@ export function messagesOverWebSocket(client: UpgradeRequest, response: Streamed
     acceptWebSocket(request, socket, head, protocol, (ws) => {
       ws.on('error', () => ws.terminate());
       const send = (bytes: Uint8Array) =>
-        new Promise<void>((sent) => ws.send(message(bytes), { binary }, () => sent()));
+        new Promise<void>((sent) => ws.send(toMessage(bytes), { binary }, () => sent()));
       const relay = async () => {
         // An empty message signals that the log has begun (apiserver's wsstream.Reader).
         if (isLog) await send(new Uint8Array(0));

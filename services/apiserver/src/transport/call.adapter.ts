@@ -10,7 +10,7 @@ import {
   authenticateRequest,
   type HttpsOptions,
   isMethod,
-  notAllowed,
+  methodNotAllowedReply,
   readBody,
   recordMessage,
   unauthorized,
@@ -50,13 +50,13 @@ export async function replyTo(
   const { headers, repeated } = toCallHeaders(request.handlerHeaders);
   const requestHead = { method, path, query, headers, user };
   const { trace, parent } = deriveTraceContext(headers.traceparent, options, requestHead);
-  const onResponse = recordRequest(options, requestHead, trace);
+  const recordResponse = recordRequest(options, requestHead, trace);
   if (user === undefined) {
     if (isMethod(method))
       await options.auditor?.unauthorized({ method, path, query, search, headers, trace, remoteHost });
-    return onResponse(unauthorized());
+    return recordResponse(unauthorized());
   }
-  if (!isMethod(method)) return onResponse(notAllowed());
+  if (!isMethod(method)) return recordResponse(methodNotAllowedReply());
   const reply = await options.handler({
     method,
     path,
@@ -65,7 +65,7 @@ export async function replyTo(
     headers,
     repeated,
     body: noBytes,
-    readBody: body && ((max, share) => readBody(options, body, max, share)),
+    readBody: body && ((bytesMax, share) => readBody(options, body, bytesMax, share)),
     bodyStream: body && bodyStream(body),
     user,
     remoteHost,
@@ -74,7 +74,7 @@ export async function replyTo(
     signal: request.signal,
     upgrade: request.upgrade,
   });
-  return onResponse(reply);
+  return recordResponse(reply);
 }
 
 let requestCount = 0;

@@ -21,7 +21,7 @@ import type { UserInfo } from '../request/scope.js';
 import { gzipStream } from './gzip.adapter.js';
 import { peerCertificate } from './peer-certificate.adapter.js';
 
-const methods: ReadonlySet<string> = new Set<Method>([
+const supportedMethods: ReadonlySet<string> = new Set<Method>([
   'GET',
   'HEAD',
   'POST',
@@ -56,13 +56,13 @@ export interface HttpsOptions {
   readonly auditor?: Auditor | undefined;
 }
 
-export function notAllowed(): ApiReply {
+export function methodNotAllowedReply(): ApiReply {
   const message = 'the server does not allow this method on the requested resource';
   return statusReply(apiError('MethodNotAllowed', message).status, 405);
 }
 
 export function isMethod(method: string): method is Method {
-  return methods.has(method);
+  return supportedMethods.has(method);
 }
 
 function statusReply(body: object, code: number): ApiReply {
@@ -221,7 +221,7 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
 export async function writeStreamedBody(
   options: HttpsOptions,
   to: Writable,
-  { body, finite, offerChunks, served }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
+  { body, finite, setChunkSink, served }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
   frame = (bytes: Uint8Array) => bytes,
 ): Promise<void> {
   const write = ({ bytes, trace }: StreamChunk): boolean => {
@@ -234,7 +234,7 @@ export async function writeStreamedBody(
     return bytes.byteLength === 0 || to.write(frame(bytes));
   };
   // Fast path: the producer writes chunks directly as long as they fit into the output buffer.
-  offerChunks?.((chunk) => {
+  setChunkSink?.((chunk) => {
     if (to.destroyed || to.writableLength + chunk.bytes.byteLength >= to.writableHighWaterMark) return false;
     write(chunk);
     return true;

@@ -29,7 +29,7 @@ const streamsMax = 1_000;
  */
 const headersMax = 2_000;
 /** Connections without a request are closed after this time, like idle ones of HTTP/1.1. */
-const idleMs = 60_000;
+const idleTimeoutMs = 60_000;
 /**
  * Memory limit of a connection. It includes responses that the client has not read yet, so it is far above
  * Node.js' default of 10 MB.
@@ -72,7 +72,7 @@ export function serveHttp2(
         activeRequestCount -= 1;
       });
     });
-    session.setTimeout(idleMs, () => activeRequestCount === 0 && session.close());
+    session.setTimeout(idleTimeoutMs, () => activeRequestCount === 0 && session.close());
   });
   http2.on('sessionError', (error) => options.log.debug({ error }, 'an HTTP/2 connection broke'));
   http2.on('stream', (stream, headers, flags, rawHeaders: readonly string[] = []) => {

@@ -17,7 +17,7 @@ import { discardBody } from '../request/gather.js';
 import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
-import { isWebSocketStream, messagesOverWebSocket } from '../streaming/websocket-messages.adapter.js';
+import { isWebSocketStream, streamOverWebSocket } from '../streaming/websocket-messages.adapter.js';
 import { replyTo } from './call.adapter.js';
 import { abortOnDisconnect } from './disconnects.adapter.js';
 import {
@@ -168,7 +168,7 @@ async function serve(
   if (reply.lost === true) return void request.socket.destroy();
   if (upgradeRequest !== undefined && isWebSocketStream(upgradeRequest, reply)) {
     if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
-    return messagesOverWebSocket(upgradeRequest, reply);
+    return streamOverWebSocket(upgradeRequest, reply);
   }
   if (upgradeRequest === undefined || reply.upgrade === undefined) {
     const onEnd = streams.add(abortController, reply, target.query);
@@ -191,8 +191,8 @@ function receivedHeaders(request: IncomingMessage): ReceivedHeaders {
   if (impersonationNames.length === 0) return safeHeaders;
   // Read only if needed, because Node.js computes this property at the first access.
   const { headersDistinct } = request;
-  const impersonated = impersonationNames.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
-  return { ...safeHeaders, ...Object.fromEntries(impersonated) };
+  const impersonationHeaders = impersonationNames.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
+  return { ...safeHeaders, ...Object.fromEntries(impersonationHeaders) };
 }
 
 /** According to RFC 9112, 6.3, a request without these headers has no body. */

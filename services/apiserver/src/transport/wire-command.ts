@@ -18,8 +18,8 @@ export async function relayCommand(client: WireStream, { code, body, upgrade }: 
     client.send({ head: { code }, payload: body instanceof Uint8Array ? body : noBytes });
     if (upgrade?.type !== 'command' || client.signal.aborted) return;
     client.signal.addEventListener('abort', () => upgrade.close(), { once: true });
-    const output = copyMessages(upgrade.stream, client);
-    await Promise.race([output, copyMessages(client, upgrade.stream).then(() => output)]);
+    const outputCopied = copyMessages(upgrade.stream, client);
+    await Promise.race([outputCopied, copyMessages(client, upgrade.stream).then(() => outputCopied)]);
   } finally {
     upgrade?.close();
   }

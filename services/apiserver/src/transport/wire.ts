@@ -21,7 +21,7 @@ import { unauthorized } from './exchange.adapter.js';
 import { revealWireMessage, type WireResponse } from './message-contents.js';
 import { relayCommand, requireCommand } from './wire-command.js';
 
-const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
+const supportedMethods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /**
  * Serves the Kubernetes API to kubelab's components, with WebSocket and msgpack (packages/wire/README.md).
@@ -31,11 +31,11 @@ const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELE
 export function wireService(
   options: TraceDependencies & { readonly auditor?: Auditor | undefined },
   handleAuthenticated: ApiHandler,
-  identify: (credentials: Credentials) => Promise<UserInfo | undefined>,
+  authenticate: (credentials: Credentials) => Promise<UserInfo | undefined>,
 ): WireService {
   const withToken = async (call: ApiCall): Promise<ApiReply> => {
     const { authorization = '', ...headers } = call.headers;
-    const user = await identify({ certificate: undefined, authorization });
+    const user = await authenticate({ certificate: undefined, authorization });
     if (user !== undefined) return handleAuthenticated({ ...call, headers, user });
     await options.auditor?.unauthorized(call);
     return unauthorized();
@@ -110,7 +110,7 @@ async function pump(
 
 function toApiCall(options: TraceDependencies, message: Message, context: RequestContext): ApiCall {
   const head = isRecord(message.head) ? message.head : {};
-  const method = methods.find((known) => known === head.method);
+  const method = supportedMethods.find((known) => known === head.method);
   if (method === undefined || typeof head.path !== 'string')
     throw new WireError('invalidArgument', 'method and path are missing');
   const query: Record<string, string[]> = {};

@@ -77,9 +77,9 @@ export function decodeReview(text: string, { group, version, kind }: ReviewType)
       `converting (${sentVersion.split('/').at(-1)}.${sentKind}) to (${version}.${kind}): unknown conversion`,
     );
   const { response } = decodeStruct(body, `V.${kind}`, { version, struct: '', path: '' });
-  const isTyped = version !== 'v1' || (body.apiVersion && body.kind);
+  const hasRequiredTypeMeta = version !== 'v1' || (body.apiVersion && body.kind);
   return {
-    typeFault: isTyped
+    typeFault: hasRequiredTypeMeta
       ? undefined
       : `expected webhook response of ${apiVersion}, Kind=${kind}, got ${body.apiVersion || '/'}, Kind=${body.kind ?? ''}`,
     response: isObject(response) ? response : undefined,
@@ -118,7 +118,7 @@ function decodeStruct(value: JsonObject, type: string, { version, path }: FieldL
 function decodeValue(value: unknown, type: string, location: FieldLocation): unknown {
   if (type === 'runtime.RawExtension') return value;
   if (type === '[]uint8' && typeof value === 'string') return fromBase64(value);
-  if (jsonTypeOf(value) !== jsonTypeFor(type) || (typeof value === 'number' && !Number.isInteger(value))) {
+  if (jsonTypeOf(value) !== jsonTypeOfGoType(type) || (typeof value === 'number' && !Number.isInteger(value))) {
     const field = `${location.struct}${location.path} of type ${type.replace(/^V/, location.version)}`;
     throw new Error(`json: cannot unmarshal ${jsonTypeOf(value)} into Go struct field ${field}`);
   }
@@ -128,7 +128,7 @@ function decodeValue(value: unknown, type: string, location: FieldLocation): unk
   return type === '[]uint8' ? Buffer.from(items.map(Number)).toString() : items;
 }
 
-function jsonTypeFor(type: string): string {
+function jsonTypeOfGoType(type: string): string {
   if (type.startsWith('[]')) return 'array';
   if (type.startsWith('map') || type in structs) return 'object';
   if (type === 'int32' || type === 'uint8') return 'number';
@@ -136,7 +136,7 @@ function jsonTypeFor(type: string): string {
 }
 
 function fromBase64(text: string): string {
-  const joined = text.replace(/[\r\n]/g, '');
-  if (joined.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(joined)) throw new Error(base64Error(text));
-  return Buffer.from(joined, 'base64').toString();
+  const singleLine = text.replace(/[\r\n]/g, '');
+  if (singleLine.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(singleLine)) throw new Error(base64Error(text));
+  return Buffer.from(singleLine, 'base64').toString();
 }

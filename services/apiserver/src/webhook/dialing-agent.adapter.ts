@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 
 /** Idle connections that are kept for later requests, and for how long. */
 const idleConnectionsMax = 25;
-const idleMs = 60_000;
+const idleTimeoutMs = 60_000;
 
 /**
  * A keep-alive HTTP agent for webhook calls that opens its connections with a custom `dial` function. `dial`
@@ -13,7 +13,7 @@ export class DialingAgent extends Agent {
   readonly #dial: () => Promise<Duplex>;
 
   constructor(dial: () => Promise<Duplex>) {
-    super({ keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMs });
+    super({ keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleTimeoutMs });
     this.#dial = dial;
   }
 

@@ -31,7 +31,7 @@ export const openDirectly: OpenConnection = async ({ host, port }) =>
 interface Pool {
   readonly agent: DialingAgent;
   readonly target: WebhookTarget;
-  readonly origin: string;
+  readonly serverKey: string;
   readonly expiresAtMs: number;
 }
 
@@ -73,15 +73,15 @@ export class WebhookConnections {
 
   #poolFor(url: URL, target: WebhookTarget): Pool {
     const nowMs = performance.now();
-    const origin = `${url.host} ${target.connectTo?.host} ${target.connectTo?.port} ${target.endpointsVersion}`;
+    const serverKey = `${url.host} ${target.connectTo?.host} ${target.connectTo?.port} ${target.endpointsVersion}`;
     for (const pool of this.#pools)
       if (pool.expiresAtMs < nowMs || this.#pools.size > poolsMax) this.#retire(pool);
-      else if (pool.origin === origin && pool.target.caPem === target.caPem) return pool;
+      else if (pool.serverKey === serverKey && pool.target.caPem === target.caPem) return pool;
     const secureContext = secureContextOf(target);
     const pool = {
       agent: new DialingAgent(() => dialTls(this.#openConnection, url, target, secureContext)),
       target,
-      origin,
+      serverKey,
       expiresAtMs: nowMs + poolAgeMaxMs,
     };
     this.#pools.add(pool);

@@ -1,9 +1,9 @@
 import t from 'tap';
-import { commonNameAttribute, inAllStringTypes, organization, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, encodeInAllStringTypes, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
 import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const makeContainer = (overrides: object = {}) => ({ name: 'c', image: 'i:1', ...overrides });
 const makePod = (name: string, spec: object = {}, containerFields: object = {}) => ({
   metadata: { name },
@@ -124,8 +124,8 @@ t.test('admission', async (t) => {
 
   t.test('the Priority plugin applies the default class, and rejects invalid priorities', async (t) => {
     const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
-    const low = { metadata: { name: 'low' }, value: -5, globalDefault: true, preemptionPolicy: 'Never' };
-    await create(priorityClassesPath, low);
+    const lowPriorityClass = { metadata: { name: 'low' }, value: -5, globalDefault: true, preemptionPolicy: 'Never' };
+    await create(priorityClassesPath, lowPriorityClass);
     await eventually('the default class', async () => {
       const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return (
@@ -133,7 +133,7 @@ t.test('admission', async (t) => {
       );
     });
     t.equal(
-      codeAndMessage(await call('POST', priorityClassesPath, { body: { ...low, metadata: { name: 'again' } } })),
+      codeAndMessage(await call('POST', priorityClassesPath, { body: { ...lowPriorityClass, metadata: { name: 'again' } } })),
       '403 priorityclasses.scheduling.k8s.io "again" is forbidden: PriorityClass low is already marked as default. Only one default can exist',
     );
     const rejectionOf = async (spec: object) =>
@@ -177,25 +177,25 @@ t.test('admission', async (t) => {
     t.strictSame(claim.at('metadata.finalizers'), ['kubernetes.io/pvc-protection']);
     const body = { spec: { resources: { requests: { storage: '2Gi' } } } };
     t.match(
-      codeAndMessage(await call('PATCH', `${claimsPath}/data`, { body, headers: merge })),
+      codeAndMessage(await call('PATCH', `${claimsPath}/data`, { body, headers: mergePatchHeaders })),
       /^4\d\d .*forbidden|immutable/i,
     );
-    await call('PATCH', `${claimsPath}/data/status`, { body: { status: { phase: 'Bound' } }, headers: merge });
+    await call('PATCH', `${claimsPath}/data/status`, { body: { status: { phase: 'Bound' } }, headers: mergePatchHeaders });
     t.equal(
-      (await call('PATCH', `${claimsPath}/data`, { body, headers: merge })).code,
+      (await call('PATCH', `${claimsPath}/data`, { body, headers: mergePatchHeaders })).code,
       200,
       'a bound PVC can be expanded',
     );
 
-    const networking = '/apis/networking.k8s.io/v1';
+    const networkingPath = '/apis/networking.k8s.io/v1';
     const metadata = { name: 'web', annotations: defaultAnnotation('ingressclass') };
-    await create(`${networking}/ingressclasses`, { metadata, spec: { controller: 'e.com/c' } });
+    await create(`${networkingPath}/ingressclasses`, { metadata, spec: { controller: 'e.com/c' } });
     const ingress = {
       metadata: { name: 'x' },
       spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } } },
     };
     await eventually('the default ingress class', async () => {
-      const response = await call('POST', `${networking}/namespaces/default/ingresses`, {
+      const response = await call('POST', `${networkingPath}/namespaces/default/ingresses`, {
         body: ingress,
         query: dryRun,
       });
@@ -206,8 +206,8 @@ t.test('admission', async (t) => {
     const overhead = { podFixed: { memory: '10Mi' } };
     const scheduling = { nodeSelector: { sandbox: 'yes' } };
     await create(runtimes, { metadata: { name: 'vm' }, handler: 'vm', overhead, scheduling });
-    const inVm = await call('POST', podsPath(), { body: makePod('vm', { runtimeClassName: 'vm' }) });
-    t.match(inVm.at('spec'), { overhead: { memory: '10Mi' }, nodeSelector: { sandbox: 'yes' } });
+    const vmPod = await call('POST', podsPath(), { body: makePod('vm', { runtimeClassName: 'vm' }) });
+    t.match(vmPod.at('spec'), { overhead: { memory: '10Mi' }, nodeSelector: { sandbox: 'yes' } });
     t.equal(
       codeAndMessage(await call('POST', podsPath(), { body: makePod('x', { runtimeClassName: 'none' }) })),
       '403 pods "x" is forbidden: pod rejected: RuntimeClass "none" not found',
@@ -215,8 +215,8 @@ t.test('admission', async (t) => {
   });
 
   t.test('PodSecurity rejects and warns as configured by the labels of the namespace', async (t) => {
-    const label = (mode: string) => `pod-security.kubernetes.io/${mode}`;
-    await createNamespace('strict', { [label('enforce')]: 'baseline', [label('warn')]: 'restricted' });
+    const modeLabel = (mode: string) => `pod-security.kubernetes.io/${mode}`;
+    await createNamespace('strict', { [modeLabel('enforce')]: 'baseline', [modeLabel('warn')]: 'restricted' });
     const rejected = await call('POST', podsPath('strict'), {
       body: makePod('x', { hostNetwork: true, hostPID: true }, { securityContext: { privileged: true } }),
     });
@@ -244,18 +244,18 @@ t.test('admission', async (t) => {
     t.equal(createResponse.code, 201);
     t.match(createResponse.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
     const raised = await call('PATCH', '/api/v1/namespaces/strict', {
-      body: { metadata: { labels: { [label('enforce')]: 'restricted' } } },
-      headers: merge,
+      body: { metadata: { labels: { [modeLabel('enforce')]: 'restricted' } } },
+      headers: mergePatchHeaders,
     });
-    const [rule, listed] = [
+    const [rule, podWarning] = [
       'existing pods in namespace "strict" violate the new PodSecurity enforce level "restricted:latest"',
       'y: allowPrivilegeEscalation != false, unrestricted capabilities, runAsNonRoot != true, seccompProfile',
     ];
-    t.equal(raised.headers.warning, `299 - ${JSON.stringify(rule)}, 299 - ${JSON.stringify(listed)}`);
+    t.equal(raised.headers.warning, `299 - ${JSON.stringify(rule)}, 299 - ${JSON.stringify(podWarning)}`);
     t.match(
       codeAndMessage(
         await call('POST', '/api/v1/namespaces', {
-          body: { metadata: { name: 'z', labels: { [label('warn')]: 'no' } } },
+          body: { metadata: { name: 'z', labels: { [modeLabel('warn')]: 'no' } } },
         }),
       ),
       '422 Namespace "z" is invalid: metadata.labels[pod-security.kubernetes.io/warn]: Invalid value: "no": must be one of privileged, baseline, restricted',
@@ -274,14 +274,14 @@ t.test('admission', async (t) => {
     };
     const rejectedGroupPattern =
       /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
-    const masters = 'system:masters';
-    for (const [type, name] of Object.entries(inAllStringTypes(masters)))
-      t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr([[organization(name)]]).pem))?.[1], masters, type);
+    const mastersGroup = 'system:masters';
+    for (const [type, name] of Object.entries(encodeInAllStringTypes(mastersGroup)))
+      t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr([[organizationAttribute(name)]]).pem))?.[1], mastersGroup, type);
     // 0x0c is the DER tag of a UTF8String.
-    const groupAttribute = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
+    const groupAttribute = (name: string) => organizationAttribute(tlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
-      [[[groupAttribute('a')], [groupAttribute(masters)]], masters],
-      [[[groupAttribute('a'), groupAttribute(masters)]], masters],
+      [[[groupAttribute('a')], [groupAttribute(mastersGroup)]], mastersGroup],
+      [[[groupAttribute('a'), groupAttribute(mastersGroup)]], mastersGroup],
       [[[groupAttribute('kubelab:apiservers')]], 'kubelab:apiservers'],
       [[[groupAttribute('kubelab:operators')]], 'kubelab:operators'],
       [[[groupAttribute('developers')], [groupAttribute('system:masters,x')]], undefined],
@@ -296,15 +296,15 @@ t.test('admission', async (t) => {
       ['dashboard-user', /^(?!403)/],
     ] as const)
       t.match(await sendRequest(createCsr([[groupAttribute('developers')], [commonNameAttribute(name)]]).pem), expected);
-    const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
-    t.match(await sendRequest(malformed), /^422 .* cannot read the certificate request/);
+    const malformedPem = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
+    t.match(await sendRequest(malformedPem), /^422 .* cannot read the certificate request/);
     // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.
-    const unreadable = createCsr([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
+    const unreadable = createCsr([[organizationAttribute(tlv(0x1a, Buffer.from(mastersGroup)))]]).pem;
     t.match(await sendRequest(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
-    const kubelets = await sendRequest(
+    const kubeletResult = await sendRequest(
       createCsr([[groupAttribute('system:nodes')]]).pem,
       'kube-apiserver-client-kubelet',
     );
-    t.notMatch(kubelets, /forbidden/, 'the restriction does not apply to the kubelet signer');
+    t.notMatch(kubeletResult, /forbidden/, 'the restriction does not apply to the kubelet signer');
   });
 });

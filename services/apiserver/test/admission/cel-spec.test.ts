@@ -1,5 +1,5 @@
 import { tests } from '@bufbuild/cel-spec/testdata/conformance.js';
-import { CelEnvironment, listOf, mapOf, opaque, type Type, types, type Value } from '@kubelab/api/cel';
+import { CelEnvironment, listOf, mapOf, opaqueType, type Type, types, type Value } from '@kubelab/api/cel';
 import {
   EntryMap,
   isEqual,
@@ -60,7 +60,7 @@ function parseType(json: unknown): Type {
   if (fieldAt('messageType') !== undefined) throw new NotApplicable();
   const params = fieldAt('abstractType.parameterTypes');
   if (fieldAt('abstractType') === undefined) return types.dyn;
-  return opaque(String(fieldAt('abstractType.name')), ...(Array.isArray(params) ? params.map(parseType) : []));
+  return opaqueType(String(fieldAt('abstractType.name')), ...(Array.isArray(params) ? params.map(parseType) : []));
 }
 
 const listAt = (json: unknown, path: string): unknown[] => {
@@ -132,8 +132,8 @@ function problemOf(test: Json): string | undefined {
     const isSame = isEqual(value, expectedValue) && typeNameOf(value) === typeNameOf(expectedValue);
     return isSame || isNan ? undefined : `another result: ${String(value)}`;
   } catch (error) {
-    const isExpected = error instanceof Error && ['CompileError', 'EvaluationError'].includes(error.name);
-    return expectsError && isExpected ? undefined : String(error);
+    const isCelError = error instanceof Error && ['CompileError', 'EvaluationError'].includes(error.name);
+    return expectsError && isCelError ? undefined : String(error);
   }
 }
 

@@ -6,19 +6,19 @@ import t from 'tap';
 import { compileRules } from '../../src/crd/cel/rules.js';
 
 const stringSchema: Schema = { type: 'string' };
-const integer: Schema = { type: 'integer' };
+const integerSchema: Schema = { type: 'integer' };
 const listKeyedByName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 
 /** The fields that the rules below refer to. */
 const fields: Record<string, Schema> = {
-  a: integer,
-  b: integer,
+  a: integerSchema,
+  b: integerSchema,
   f: { type: 'number' },
   s: stringSchema,
   flag: { type: 'boolean' },
-  l: { type: 'array', items: integer },
+  l: { type: 'array', items: integerSchema },
   words: { type: 'array', items: stringSchema },
-  o: { type: 'object', properties: { x: stringSchema, y: integer } },
+  o: { type: 'object', properties: { x: stringSchema, y: integerSchema } },
   m: { type: 'object', additionalProperties: stringSchema },
   t: { type: 'string', format: 'date-time' },
   d: { type: 'string', format: 'duration' },
@@ -31,10 +31,10 @@ const fields: Record<string, Schema> = {
   namespace: stringSchema,
   json: stringSchema,
   constructor: stringSchema,
-  nl: { type: 'array', nullable: true, items: integer },
+  nl: { type: 'array', nullable: true, items: integerSchema },
   no: { type: 'object', nullable: true, properties: { a: stringSchema } },
   refs: { type: 'array', items: { type: 'object', properties: { p: stringSchema, namespace: stringSchema } } },
-  items: { type: 'array', ...listKeyedByName, items: { type: 'object', properties: { name: stringSchema, v: integer } } },
+  items: { type: 'array', ...listKeyedByName, items: { type: 'object', properties: { name: stringSchema, v: integerSchema } } },
 };
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
@@ -223,7 +223,7 @@ t.test('rules that evaluate to false reject the object', async (t) => {
   for (const [rule, spec, expected] of failingRules) t.equal(errorText(rule, spec), expected, rule);
 });
 
-const invalid = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${reason}`;
+const invalidRuleError = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${reason}`;
 /** Formats a rule as Kubernetes prints its Go struct in validation errors. */
 const quoted = (Rule: string, MessageExpression = '') =>
   JSON.stringify({
@@ -236,7 +236,7 @@ const quoted = (Rule: string, MessageExpression = '') =>
   }).replaceAll('>', '\\u003e');
 /** An error of the compiler, which points at the column. */
 const compileErrorAt = (rule: string, column: number, reason: string) =>
-  invalid(
+  invalidRuleError(
     rule,
     `compilation failed: ERROR: <input>:1:${column}: ${reason}\n | ${rule}\n | ${'.'.repeat(column - 1)}^`,
   );
@@ -271,7 +271,7 @@ const uncompilable: readonly (readonly [rule: string, column: number, why: strin
 
 const rejectedRules: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
   ...uncompilable.map(([rule, column, reason]) => [rule, compileErrorAt(rule, column, reason)] as const),
-  ['self.a', invalid('self.a', 'cel expression must evaluate to a bool')],
+  ['self.a', invalidRuleError('self.a', 'cel expression must evaluate to a bool')],
   [
     'true',
     `${rulePath}.messageExpression: Invalid value: ${quoted('true', '1 + 1')}: messageExpression must evaluate to a string`,
@@ -322,23 +322,23 @@ t.test('transition rules compare with the old object', async (t) => {
   );
   t.equal(errorText('self.o == oldSelf.o', { o: { x: '1' } }, { o: { x: '1' } }), '');
   t.match(errorText('self.o == oldSelf.o', { o: { x: '2' } }, { o: { x: '1' } }), /failed rule/);
-  const optional = { optionalOldSelf: true };
-  t.match(errorText('oldSelf.hasValue()', { a: 1 }, undefined, optional), /failed rule/, 'runs on create');
-  t.equal(errorText('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, optional), '');
+  const withOptionalOldSelf = { optionalOldSelf: true };
+  t.match(errorText('oldSelf.hasValue()', { a: 1 }, undefined, withOptionalOldSelf), /failed rule/, 'runs on create');
+  t.equal(errorText('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, withOptionalOldSelf), '');
   const unchanged = { a: 5 };
   t.equal(errorText('self.a < 3', unchanged, { a: 5 }), '', 'an unchanged value may violate the rule');
   t.match(errorText('self.a < 3', { a: 6 }, { a: 5 }), /failed rule/);
 });
 
 t.test('rules on list items can use oldSelf only if the list has keys', async (t) => {
-  const item: Schema = {
+  const itemSchema: Schema = {
     type: 'object',
-    properties: { name: stringSchema, v: integer },
+    properties: { name: stringSchema, v: integerSchema },
     'x-kubernetes-validations': [{ rule: 'self.v == oldSelf.v', message: 'v stays' }],
   };
   const listSchema = (overrides: Schema): Schema => ({
     type: 'object',
-    properties: { l: { type: 'array', items: item, ...overrides } },
+    properties: { l: { type: 'array', items: itemSchema, ...overrides } },
   });
   const compiledRules = compileRules(listSchema(listKeyedByName), 'schema');
   t.strictSame(compiledRules.errors, []);
@@ -392,13 +392,13 @@ t.test('an expression that takes too long is interrupted', async (t) => {
 });
 
 t.test('all rules of an object share one cost limit', async (t) => {
-  const item: Schema = {
+  const itemSchema: Schema = {
     type: 'object',
-    properties: { l: { type: 'array', items: integer } },
+    properties: { l: { type: 'array', items: integerSchema } },
     'x-kubernetes-validations': [{ rule: 'self.l.all(x, self.l.all(y, x + y >= 0))' }],
   };
   const compiledRules = compileRules(
-    { type: 'object', properties: { all: { type: 'array', items: item } } },
+    { type: 'object', properties: { all: { type: 'array', items: itemSchema } } },
     'schema',
   );
   const l = Array.from({ length: 300 }, (_, index) => index);
@@ -420,13 +420,13 @@ t.test('rules that could take too long are refused', async (t) => {
   };
   const advice =
     '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
-  const nested = 'self.l.all(x, self.l.all(y, x == y))';
-  t.strictSame(costErrorsOf({ items: stringSchema }, nested), [
+  const nestedExpression = 'self.l.all(x, self.l.all(y, x == y))';
+  t.strictSame(costErrorsOf({ items: stringSchema }, nestedExpression), [
     `${rulePath}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x ${advice}`,
     `${rulePath}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
-  t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nested), []);
+  t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nestedExpression), []);
   const intOrStringList = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
   t.strictSame(costErrorsOf(intOrStringList, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
   for (const parse of ['quantity', 'ip', 'cidr'])
@@ -436,7 +436,7 @@ t.test('rules that could take too long are refused', async (t) => {
       parse,
     );
   t.strictSame(
-    costErrorsOf({ items: integer }, 'self.l.all(x, x > 0)'),
+    costErrorsOf({ items: integerSchema }, 'self.l.all(x, x > 0)'),
     [],
     'a simple loop over a list without maxItems is accepted',
   );
@@ -444,8 +444,8 @@ t.test('rules that could take too long are refused', async (t) => {
   const computedListRule = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
   t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 64 }, maxItems: 256 }, computedListRule), []);
   t.match(costErrorsOf({ items: stringSchema, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
-  const item: Schema = { ...stringSchema, maxLength: 100 };
-  t.match(costErrorsOf({ items: item, maxItems: 1000 }, nested), [/ exceeds budget by factor of [\d.]+x /]);
+  const itemSchema: Schema = { ...stringSchema, maxLength: 100 };
+  t.match(costErrorsOf({ items: itemSchema, maxItems: 1000 }, nestedExpression), [/ exceeds budget by factor of [\d.]+x /]);
 });
 
 t.test('exponentially growing expressions and long strings use bounded time and memory', async (t) => {
@@ -463,13 +463,13 @@ t.test('exponentially growing expressions and long strings use bounded time and 
     () => evaluate(doublingExpression((operand) => `${operand} + ${operand}`, 'size(a40)')),
     /cost limit exceeded/,
   );
-  const nested = doublingExpression((operand) => `[dyn(${operand}), dyn(${operand})]`, "'%s'.format([a40])");
-  t.throws(() => evaluate(nested), /values with more than 5000000 parts/);
+  const nestedExpression = doublingExpression((operand) => `[dyn(${operand}), dyn(${operand})]`, "'%s'.format([a40])");
+  t.throws(() => evaluate(nestedExpression), /values with more than 5000000 parts/);
   t.throws(() => environment.compile(`1${' + 1'.repeat(20_000)}`), CompileError);
-  const long = 200_000;
-  t.throws(() => evaluate('duration(x)', `${'1'.repeat(long)}x`), EvaluationError);
-  t.equal(evaluate('size(x.trim())', ` a${' '.repeat(long)}b\n`), BigInt(long + 2));
-  t.equal(evaluate("size(url(x).getQuery()['a'])", `http://a/?${'a&'.repeat(long)}`), BigInt(long));
+  const longLength = 200_000;
+  t.throws(() => evaluate('duration(x)', `${'1'.repeat(longLength)}x`), EvaluationError);
+  t.equal(evaluate('size(x.trim())', ` a${' '.repeat(longLength)}b\n`), BigInt(longLength + 2));
+  t.equal(evaluate("size(url(x).getQuery()['a'])", `http://a/?${'a&'.repeat(longLength)}`), BigInt(longLength));
   const { user, system } = process.cpuUsage(before);
   t.ok(user + system < 15_000_000, `${user + system} µs`);
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
-import { codeAndMessage, makeWebhook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
+import { codeAndMessage, makeWebhook, configMapsPath, mutatingConfigsPath, patchOf, withHooks } from './webhook-support.js';
 
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
@@ -8,7 +8,7 @@ const atomicError =
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const ruleForCreates = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
 const hpasPath = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
-const label = (key: string, value: string) =>
+const setLabel = (key: string, value: string) =>
   `Object{metadata: Object.metadata{labels: {"${key}": ${value}}}}`;
 /** Appends a letter to the value of `seen`, so that it shows the order and number of calls. */
 const appendToSeen = (letter: string) =>
@@ -51,7 +51,7 @@ const policyCases: readonly PolicyCase[] = [
   {
     name: 'conditions see the changes of earlier policies',
     policies: {
-      'condition-a': { expressions: label('env', '"prod"') },
+      'condition-a': { expressions: setLabel('env', '"prod"') },
       'condition-b': {
         expressions: appendToSeen('b'),
         matchConditions: [{ name: 'prod', expression: 'object.metadata.labels.?env.orValue("") == "prod"' }],
@@ -66,7 +66,7 @@ const policyCases: readonly PolicyCase[] = [
     policies: {
       'again-a': { expressions: appendToSeen('a'), reinvocationPolicy: 'IfNeeded' },
       'again-b': { expressions: appendToSeen('b') },
-      'again-c': { expressions: label('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
+      'again-c': { expressions: setLabel('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
     },
     resultPath: 'data.seen',
     result: 'aba',
@@ -172,8 +172,8 @@ t.test('mutating policies apply through their bindings', async (t) => {
   hooks.handlers.set('/copies', ({ object }) =>
     patchOf([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
   );
-  await createObject(maps, { metadata: { name: 'params' }, data: { x: 'p' } });
-  await createObject(mutating, {
+  await createObject(configMapsPath, { metadata: { name: 'params' }, data: { x: 'p' } });
+  await createObject(mutatingConfigsPath, {
     metadata: { name: 'test' },
     webhooks: [makeWebhook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
   });
@@ -192,7 +192,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
         spec: { policyName: name, matchResources, ...binding },
       });
     }
-  const send = (caseIndex: number, { path = maps, body = {} }: Partial<PolicyCase>) => {
+  const send = (caseIndex: number, { path = configMapsPath, body = {} }: Partial<PolicyCase>) => {
     const metadata = { name: `row-${caseIndex}`, labels: { row: String(caseIndex) } };
     return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };
@@ -292,14 +292,14 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
     const body = { metadata: { name }, spec: { policyName: name } };
     await createObject(`${registration}/mutatingadmissionpolicybindings`, body);
   };
-  const labs = '/apis/example.com/v2/labs';
-  await eventually('the definition is served', async () => (await call('GET', labs)).code === 200);
+  const labsPath = '/apis/example.com/v2/labs';
+  await eventually('the definition is served', async () => (await call('GET', labsPath)).code === 200);
   const lab = { apiVersion: 'example.com/v2', kind: 'Lab', metadata: { name: 'a' }, spec: { size: 1 } };
-  await createObject(labs, lab);
+  await createObject(labsPath, lab);
   await policy('grows', 'Object{spec: Object.spec{size: oldObject.spec.size + object.spec.size}}');
   const headers = { 'content-type': 'application/merge-patch+json' };
   const update = () =>
-    call('PATCH', `${labs}/a`, { body: { spec: { size: 5 } }, headers, query: { dryRun: 'All' } });
+    call('PATCH', `${labsPath}/a`, { body: { spec: { size: 5 } }, headers, query: { dryRun: 'All' } });
   await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
   await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');

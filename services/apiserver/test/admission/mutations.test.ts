@@ -6,7 +6,7 @@ import { applyMutation } from '../../src/admission/dynamic/mutations.js';
 import { pick } from '../harness.js';
 
 /** Tests how the CEL expressions of a MutatingAdmissionPolicy (KEP-3962) change a Deployment. */
-function kindOf(group: string, kind: string): KindInfo {
+function requireKind(group: string, kind: string): KindInfo {
   const kindInfo = findKind({ group, version: 'v1', kind });
   if (kindInfo === undefined) throw new Error(`no ${kind}`);
   return kindInfo;
@@ -27,7 +27,7 @@ const makeDeployment = (): KubeObject => ({
     },
   },
 });
-const inPod = (fields: string) =>
+const podSpecMutation = (fields: string) =>
   `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{${fields}}}}}`;
 const containerType = 'Object.spec.template.spec.containers';
 const containersPath = 'spec.template.spec.containers';
@@ -41,7 +41,7 @@ const elevenItemList = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
  * Each case is [title, expression, path in the mutated object, expected value]. The path 'error' selects the
  * error message instead.
  */
-const mutations: readonly (readonly [string, string, string, unknown])[] = [
+const cases: readonly (readonly [string, string, string, unknown])[] = [
   ['a calculated field', 'Object{spec: Object.spec{replicas: object.spec.replicas + 1}}', 'spec.replicas', 3],
   ['no fields', 'Object{}', '', makeDeployment()],
   [
@@ -52,19 +52,19 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'a new item of a list with keys',
-    inPod(`containers: [${containerType}{name: "c", image: "c:1"}]`),
+    podSpecMutation(`containers: [${containerType}{name: "c", image: "c:1"}]`),
     `${containersPath}.2`,
     { name: 'c', image: 'c:1' },
   ],
   [
     'a changed item, found by its key',
-    inPod(`containers: [${containerType}{name: "a", env: [${containerType}.env{name: "Y", value: "2"}]}]`),
+    podSpecMutation(`containers: [${containerType}{name: "a", env: [${containerType}.env{name: "Y", value: "2"}]}]`),
     `${containersPath}.0.env.1`,
     { name: 'Y', value: '2' },
   ],
   [
     'items made by a macro',
-    inPod(`containers: object.${containersPath}.map(c, ${containerType}{name: c.name, imagePullPolicy: "Always"})`),
+    podSpecMutation(`containers: object.${containersPath}.map(c, ${containerType}{name: c.name, imagePullPolicy: "Always"})`),
     `${containersPath}.1.imagePullPolicy`,
     'Always',
   ],
@@ -82,13 +82,13 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'an atomic list',
-    inPod(`containers: [${containerType}{name: "a", args: ["x"]}]`),
+    podSpecMutation(`containers: [${containerType}{name: "a", args: ["x"]}]`),
     'error',
     `${atomicError}: .spec.template.spec.containers[0].args`,
   ],
   [
     'an atomic item',
-    inPod('imagePullSecrets: [Object.spec.template.spec.imagePullSecrets{name: "s"}]'),
+    podSpecMutation('imagePullSecrets: [Object.spec.template.spec.imagePullSecrets{name: "s"}]'),
     'error',
     `${atomicError}: .spec.template.spec.imagePullSecrets[0]`,
   ],
@@ -106,7 +106,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'a repeated item',
-    inPod(`containers: [${containerType}{name: "c"}, ${containerType}{name: "c"}]`),
+    podSpecMutation(`containers: [${containerType}{name: "c"}, ${containerType}{name: "c"}]`),
     'error',
     `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
@@ -192,15 +192,15 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
 ];
 
-const isPatch = (text: string) => text.startsWith('[') || text.startsWith('has(');
+const isJsonPatch = (text: string) => text.startsWith('[') || text.startsWith('has(');
 
-function outcome(expression: string): unknown {
+function mutateDeployment(expression: string): unknown {
   const object = makeDeployment();
-  const mutation = isPatch(expression)
+  const mutation = isJsonPatch(expression)
     ? { patchType: 'JSONPatch', jsonPatch: { expression } }
     : { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };
   try {
-    return applyMutation(mutation, kindOf('apps', 'Deployment'), object, () => ({
+    return applyMutation(mutation, requireKind('apps', 'Deployment'), object, () => ({
       object: fromJson(object),
     }));
   } catch (error) {
@@ -210,8 +210,8 @@ function outcome(expression: string): unknown {
 }
 
 t.test('each mutation expression gives the expected object or error', async (t) => {
-  for (const [name, expression, path, expected] of mutations) {
-    const result = outcome(expression);
+  for (const [name, expression, path, expected] of cases) {
+    const result = mutateDeployment(expression);
     const value = path === '' ? result : pick(result, path);
     t.strictSame(value, expected, `${name}: ${JSON.stringify(result)}`);
   }

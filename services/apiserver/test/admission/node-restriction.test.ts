@@ -8,7 +8,7 @@ const nodeUser = (name: string): UserInfo => ({
 });
 const asNode1 = { user: nodeUser('node-1') };
 const asNode2 = { user: nodeUser('node-2') };
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#noderestriction */
 t.test('a kubelet may write its own objects only', async (t) => {
@@ -16,7 +16,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const podsPath = '/api/v1/namespaces/default/pods';
-  const message = async (response: ReturnType<typeof call>) => (await response).at('message');
+  const messageOf = async (response: ReturnType<typeof call>) => (await response).at('message');
   const registered = await call('POST', '/api/v1/nodes', {
     ...asNode1,
     body: { metadata: { name: 'node-1' } },
@@ -26,27 +26,27 @@ t.test('a kubelet may write its own objects only', async (t) => {
   t.test('a kubelet may create its Node, without role labels and without changing taints', async (t) => {
     t.equal(registered.code, 201);
     const createNode = (name: string, labels: object = {}) =>
-      message(call('POST', '/api/v1/nodes', { ...asNode1, body: { metadata: { name, labels } } }));
+      messageOf(call('POST', '/api/v1/nodes', { ...asNode1, body: { metadata: { name, labels } } }));
     t.equal(
       await createNode('node-2'),
       'nodes "node-2" is forbidden: node "node-1" is not allowed to modify node "node-2"',
     );
     const patch = (body: object, path = '/api/v1/nodes/node-1') =>
-      call('PATCH', path, { ...asNode1, headers: merge, body });
+      call('PATCH', path, { ...asNode1, headers: mergePatchHeaders, body });
     t.equal((await patch({ metadata: { labels: { 'kubernetes.io/os': 'linux', mine: 'yes' } } })).code, 200);
     const labels = { 'node-restriction.kubernetes.io/zone': 'a', 'x.k8s.io/y': 'b' };
     t.equal(
-      await message(patch({ metadata: { labels } })),
+      await messageOf(patch({ metadata: { labels } })),
       'nodes "node-1" is forbidden: is not allowed to modify labels: node-restriction.kubernetes.io/zone, x.k8s.io/y',
     );
     t.equal(
-      await message(patch({ spec: { taints: [] } })),
+      await messageOf(patch({ spec: { taints: [] } })),
       'nodes "node-1" is forbidden: node "node-1" is not allowed to modify taints',
     );
     t.equal((await patch({ status: { phase: 'Running' } }, '/api/v1/nodes/node-1/status')).code, 200);
     const otherNodeResponse = await call('PATCH', '/api/v1/nodes/node-1/status', {
       ...asNode2,
-      headers: merge,
+      headers: mergePatchHeaders,
       body: {},
     });
     t.equal(
@@ -60,12 +60,12 @@ t.test('a kubelet may write its own objects only', async (t) => {
   });
 
   t.test('a kubelet may write only its own Lease', async (t) => {
-    const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
+    const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
     const createLease = (name: string) =>
-      call('POST', leases, { ...asNode1, body: { metadata: { name }, spec: {} } });
+      call('POST', leasesPath, { ...asNode1, body: { metadata: { name }, spec: {} } });
     t.equal((await createLease('node-1')).code, 201);
     t.match(
-      await message(createLease('node-2')),
+      await messageOf(createLease('node-2')),
       /: can only access node lease with the same name as the requesting node$/,
     );
   });
@@ -75,14 +75,14 @@ t.test('a kubelet may write its own objects only', async (t) => {
     await call('POST', podsPath, { body });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
     const status = (who: typeof asNode1, change: object) =>
-      call('PATCH', `${podsPath}/p/status`, { ...who, headers: merge, body: change });
+      call('PATCH', `${podsPath}/p/status`, { ...who, headers: mergePatchHeaders, body: change });
     t.equal((await status(asNode1, { status: { phase: 'Running' } })).code, 200);
     t.equal(
-      await message(status(asNode2, { status: { phase: 'Failed' } })),
+      await messageOf(status(asNode2, { status: { phase: 'Failed' } })),
       'pods "p" is forbidden: node "node-2" can only update pod status for pods with spec.nodeName set to itself',
     );
     t.equal(
-      await message(call('DELETE', `${podsPath}/p`, asNode2)),
+      await messageOf(call('DELETE', `${podsPath}/p`, asNode2)),
       'pods "p" is forbidden: node "node-2" can only delete pods with spec.nodeName set to itself',
     );
     t.equal(
@@ -140,7 +140,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       ],
     ];
     for (const [overrides, reason] of table)
-      t.equal(await message(createMirrorPod(overrides)), `pods "static" is forbidden: ${reason}`);
+      t.equal(await messageOf(createMirrorPod(overrides)), `pods "static" is forbidden: ${reason}`);
   });
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {
@@ -188,17 +188,17 @@ t.test('a kubelet may write its own objects only', async (t) => {
       ],
     ];
     for (const [ref, reason] of table)
-      t.equal(await message(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${reason}`);
+      t.equal(await messageOf(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${reason}`);
     const localPod = { name: 'here', uid: localUid };
     t.equal((await requestToken(localPod, ['vault'])).code, 201);
     t.equal(
-      await message(requestToken(localPod, ['elsewhere'])),
+      await messageOf(requestToken(localPod, ['elsewhere'])),
       'serviceaccounts "runner" is forbidden: audience "elsewhere" not found in pod spec volume, ' +
         'system:node:node-1 is not authorized to request tokens for this audience',
     );
     t.equal((await requestToken(localPod, ['vault', 'elsewhere'])).code, 403);
     t.match(
-      await message(call('POST', `${accountsPath}/other/token`, { ...asNode1, body: { spec: {} } })),
+      await messageOf(call('POST', `${accountsPath}/other/token`, { ...asNode1, body: { spec: {} } })),
       /no relationship found between node 'node-1' and this object$/,
     );
   });

@@ -14,7 +14,7 @@ const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at(
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const policies = `${registration}/validatingadmissionpolicies`;
 const bindingsPath = `${registration}/validatingadmissionpolicybindings`;
-const maps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const matchRules = (resources: string[], operations: string[] = ['CREATE', 'UPDATE']) => ({
   resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
 });
@@ -258,13 +258,13 @@ t.test('policies and bindings', async (t) => {
       metadata: { name: 'good' },
       spec: { matchConstraints: matchRules(['configmaps']), validations },
     });
-    t.equal((await call('POST', maps, { body: makeConfigMap('free', { bad: 'x' }), query: dryRun })).code, 201);
+    t.equal((await call('POST', configMapsPath, { body: makeConfigMap('free', { bad: 'x' }), query: dryRun })).code, 201);
     const spec = { policyName: 'good', validationActions: ['Warn'] };
     await create(bindingsPath, { metadata: { name: 'warns' }, spec });
     const warned =
       "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
     await eventually('it warns', async () => {
-      const response = await call('POST', maps, { body: makeConfigMap('warned', { bad: 'x' }), query: dryRun });
+      const response = await call('POST', configMapsPath, { body: makeConfigMap('warned', { bad: 'x' }), query: dryRun });
       t.equal(response.code, 201);
       return (response.headers.warning ?? '').includes(warned);
     });
@@ -278,7 +278,7 @@ t.test('policies and bindings', async (t) => {
     });
     await eventually('it denies', async () => {
       const body = makeConfigMap('denied', { bad: 'x' }, { strict: 'yes' });
-      const response = await call('POST', maps, { body, query: dryRun });
+      const response = await call('POST', configMapsPath, { body, query: dryRun });
       if (response.code === 201) return false;
       t.equal(
         codeAndMessage(response),
@@ -287,8 +287,8 @@ t.test('policies and bindings', async (t) => {
       t.match(response.at('details.causes'), [{ message: /no bad things/ }]);
       return true;
     });
-    const labelled = await call('POST', maps, { body: makeConfigMap('lax', { bad: 'x' }), query: dryRun });
-    t.equal(labelled.code, 201, 'the binding narrows the policy');
+    const unlabelledResponse = await call('POST', configMapsPath, { body: makeConfigMap('lax', { bad: 'x' }), query: dryRun });
+    t.equal(unlabelledResponse.code, 201, 'the binding narrows the policy');
   });
 
   t.test('a binding selects parameters by name, and can deny requests if they are missing', async (t) => {
@@ -319,7 +319,7 @@ t.test('policies and bindings', async (t) => {
         'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
       ),
     );
-    await create(maps, makeConfigMap('limits', { max: '1' }));
+    await create(configMapsPath, makeConfigMap('limits', { max: '1' }));
     await eventually('too many', async () =>
       (await dryRunCreateSecret()).endsWith('denied request: at most 1 in default'),
     );

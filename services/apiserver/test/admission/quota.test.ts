@@ -117,10 +117,10 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
 t.test('a quota with scopes applies only to matching pods', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const onePod = { hard: { pods: '1' } };
+  const onePodLimit = { hard: { pods: '1' } };
   const matchExpressions = [{ scopeName: 'PriorityClass', operator: 'In', values: ['system-node-critical'] }];
-  await createQuota([server], 'short', { ...onePod, scopes: ['Terminating'] }, { pods: '1' });
-  await createQuota([server], 'critical', { ...onePod, scopeSelector: { matchExpressions } }, { pods: '1' });
+  await createQuota([server], 'short', { ...onePodLimit, scopes: ['Terminating'] }, { pods: '1' });
+  await createQuota([server], 'critical', { ...onePodLimit, scopeSelector: { matchExpressions } }, { pods: '1' });
   const post = async (body: object) => {
     const response = await server.call('POST', `${namespacePath}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];

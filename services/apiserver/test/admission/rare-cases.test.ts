@@ -46,7 +46,7 @@ const waitForResponse = (expected: string, request: () => Promise<string>) =>
 const podYaml = (spec: string, metadata = 'name: a') =>
   `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
 const tryPod = (spec: string, metadata?: string) => send('POST', `${namespacePath}/pods?dry`, podYaml(spec, metadata));
-const mirror = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
+const mirrorPodMetadata = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
 t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
   t.match(
@@ -63,8 +63,8 @@ t.test('the newest default IngressClass is used, and the name breaks a tie', asy
   const networkingPath = '/apis/networking.k8s.io/v1';
   const ingress = 'metadata: {name: a}, spec: {defaultBackend: {service: {name: a, port: {number: 1}}}}';
   for (const name of ['b', 'a']) {
-    const marked = `name: ${name}, annotations: {ingressclass.kubernetes.io/is-default-class: 'true'}`;
-    await create(`${networkingPath}/ingressclasses`, `metadata: {${marked}}, spec: {controller: a.io/b}`);
+    const defaultClassMetadata = `name: ${name}, annotations: {ingressclass.kubernetes.io/is-default-class: 'true'}`;
+    await create(`${networkingPath}/ingressclasses`, `metadata: {${defaultClassMetadata}}, spec: {controller: a.io/b}`);
     await waitForResponse(`"ingressClassName":"${name}"`, () =>
       send('POST', `${networkingPath}/namespaces/default/ingresses?dry`, ingress),
     );
@@ -96,13 +96,13 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
     /^500 ephemeral container e/,
   );
   t.match(
-    await tryPod('volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', mirror),
+    await tryPod('volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', mirrorPodMetadata),
     'may not reference secrets',
   );
 });
 
 t.test('subresources reject input that would have no effect', async (t) => {
-  await create(`${namespacePath}/pods`, podYaml('nodeName: a', mirror));
+  await create(`${namespacePath}/pods`, podYaml('nodeName: a', mirrorPodMetadata));
   const mirrorPodPath = `${namespacePath}/pods/static`;
   t.match(await send('PATCH', `${mirrorPodPath}/resize`), 'static pods cannot be resized');
   t.match(

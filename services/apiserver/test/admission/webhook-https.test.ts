@@ -60,14 +60,14 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   const connections = new WebhookConnections(createRealWorld({ host: 'apiserver' }).timers);
   t.teardown(() => connections.close());
   const callWebhook = connections.call;
-  let opened = 0;
-  server.on('connection', () => (opened += 1));
+  let connectionCount = 0;
+  server.on('connection', () => (connectionCount += 1));
   t.match(await callWebhook(makeTarget('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
   t.strictSame(receivedRequests, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
   for (const path of ['/a', '/b']) await callWebhook(makeTarget(path), '{}');
-  t.equal(opened, 1, 'the connection is reused');
+  t.equal(connectionCount, 1, 'the connection is reused');
   await callWebhook(makeTarget('/', { endpointsVersion: '2' }), '{}');
-  t.equal(opened, 2, 'a new connection is opened after the endpoints have changed');
+  t.equal(connectionCount, 2, 'a new connection is opened after the endpoints have changed');
   server.closeAllConnections();
   t.match(
     await callWebhook(makeTarget('/'), '{}'),
@@ -121,8 +121,8 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   const hosts = ['127.0.0.1', 'localhost'];
   await ensurePki(world, pkiDirectory, [{ name: 'hook', hosts, commonName: 'hook', organizations: [] }]);
   const pkiPath = (name: string) => join(pkiDirectory, name);
-  const main = fileURLToPath(new URL('webhook-main.js', import.meta.url));
-  const child = spawn(process.execPath, [main, pkiPath('hook.key'), pkiPath('hook.crt')], {
+  const webhookScript = fileURLToPath(new URL('webhook-main.js', import.meta.url));
+  const child = spawn(process.execPath, [webhookScript, pkiPath('hook.key'), pkiPath('hook.crt')], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   t.teardown(() => void child.kill('SIGKILL'));
@@ -145,9 +145,9 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   };
   await registerWebhook('mutatingwebhookconfigurations', 'label');
   await registerWebhook('validatingwebhookconfigurations', 'check');
-  const maps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const createConfigMap = (name: string, labels: object) =>
-    call('POST', maps, { body: { metadata: { name, labels } }, query: { dryRun: 'All' } });
+    call('POST', configMapsPath, { body: { metadata: { name, labels } }, query: { dryRun: 'All' } });
   await eventually('the webhook refuses the object', async () => {
     const response = await createConfigMap('bad', { refuse: 'me' });
     if (response.code === 201) return false;

@@ -4,7 +4,7 @@ import {
   configureWebhooks,
   codeAndMessage,
   makeWebhook,
-  mutating,
+  mutatingConfigsPath,
   patchOf,
   rules,
   validating,
@@ -98,10 +98,10 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     }),
   ];
   for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
-  const matchAll = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
-  await configureWebhooks(server, validating, [makeWebhook('sees', matchAll)]);
-  await call('POST', mutating, {
-    body: { metadata: { name: 'test' }, webhooks: [makeWebhook('changes', matchAll)] },
+  const broadRules = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
+  await configureWebhooks(server, validating, [makeWebhook('sees', broadRules)]);
+  await call('POST', mutatingConfigsPath, {
+    body: { metadata: { name: 'test' }, webhooks: [makeWebhook('changes', broadRules)] },
   });
   const target = { kind: 'Node', name: 'n1' };
   const scale = { metadata: { name: 'web' }, spec: { replicas: 3 } };
@@ -184,26 +184,26 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
 t.test("webhooks receive the client's create, update and delete options", async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  const maps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   await configureWebhooks(server, validating, [makeWebhook('options')]);
-  await call('POST', maps, {
+  await call('POST', configMapsPath, {
     body: { metadata: { name: 'a' } },
     query: { fieldManager: 'me', fieldValidation: 'Strict' },
   });
-  await call('PUT', `${maps}/a`, { body: { metadata: { name: 'a' }, data: { a: 'b' } } });
-  const uid = String((await call('GET', `${maps}/a`)).at('metadata.uid'));
-  await call('DELETE', `${maps}/a`, {
+  await call('PUT', `${configMapsPath}/a`, { body: { metadata: { name: 'a' }, data: { a: 'b' } } });
+  const uid = String((await call('GET', `${configMapsPath}/a`)).at('metadata.uid'));
+  await call('DELETE', `${configMapsPath}/a`, {
     body: { propagationPolicy: 'Foreground', gracePeriodSeconds: 3, preconditions: { uid } },
   });
-  const meta = { apiVersion: 'meta.k8s.io/v1' };
+  const metaApiVersion = { apiVersion: 'meta.k8s.io/v1' };
   t.strictSame(
     hooks.calls.map(({ request }) => request.options),
     [
-      { kind: 'CreateOptions', ...meta, fieldManager: 'me', fieldValidation: 'Strict' },
-      { kind: 'UpdateOptions', ...meta },
+      { kind: 'CreateOptions', ...metaApiVersion, fieldManager: 'me', fieldValidation: 'Strict' },
+      { kind: 'UpdateOptions', ...metaApiVersion },
       {
         kind: 'DeleteOptions',
-        ...meta,
+        ...metaApiVersion,
         gracePeriodSeconds: 3,
         propagationPolicy: 'Foreground',
         preconditions: { uid },
@@ -223,7 +223,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     makeWebhook('exact', { rules: rulesForVersion('v1'), matchPolicy: 'Exact' }),
     makeWebhook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),
   ]);
-  await call('POST', mutating, {
+  await call('POST', mutatingConfigsPath, {
     body: { metadata: { name: 'test' }, webhooks: [makeWebhook('mutates', { rules: rulesForVersion('v1') })] },
   });
   hooks.handlers.set('/mutates', () =>

@@ -9,8 +9,8 @@ import { type ApiResult, eventually, readyServer, type TestServer } from '../har
 export const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
 export const validating = `${admissionApiPath}/validatingwebhookconfigurations`;
-export const mutating = `${admissionApiPath}/mutatingwebhookconfigurations`;
-export const maps = '/api/v1/namespaces/default/configmaps';
+export const mutatingConfigsPath = `${admissionApiPath}/mutatingwebhookconfigurations`;
+export const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 interface RecordedCall {
   readonly target: WebhookTarget;
@@ -71,7 +71,7 @@ export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebh
     });
   }
   hooks.handlers.clear();
-  for (const path of [validating, mutating]) await shared.call('DELETE', path);
+  for (const path of [validating, mutatingConfigsPath]) await shared.call('DELETE', path);
   await waitForProbe(shared, (wasCalled) => !wasCalled);
   return { server: shared, hooks };
 }
@@ -89,7 +89,7 @@ async function waitForProbe(
   const body = { metadata: { name: 'heard', labels: { heard: 'x' } } };
   await eventually('the server has seen the webhook configuration', async () => {
     hooks.calls.length = 0;
-    await call('POST', maps, { body, query: { dryRun: 'All' } });
+    await call('POST', configMapsPath, { body, query: { dryRun: 'All' } });
     return isExpected(hooks.calledPaths().includes('/heard'));
   });
   hooks.calls.length = 0;

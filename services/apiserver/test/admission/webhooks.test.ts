@@ -4,8 +4,8 @@ import {
   configureWebhooks,
   codeAndMessage,
   makeWebhook,
-  maps,
-  mutating,
+  configMapsPath,
+  mutatingConfigsPath,
   patchOf,
   rules,
   validating,
@@ -21,7 +21,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
       ? { allowed: true, warnings: ['looked at it'] }
       : { allowed: false, status: { code: 403, message: 'no bad things', reason: 'Forbidden' } },
   );
-  const acceptedResponse = await call('POST', maps, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
+  const acceptedResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
   t.equal(acceptedResponse.code, 201, codeAndMessage(acceptedResponse));
   t.match(acceptedResponse.headers.warning ?? '', /looked at it/);
   const [firstCall] = hooks.calls;
@@ -39,12 +39,12 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
     dryRun: false,
     options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
   });
-  const deniedResponse = await call('POST', maps, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
+  const deniedResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
   t.equal(codeAndMessage(deniedResponse), '403 admission webhook "check.example.com" denied the request: no bad things');
   t.equal(deniedResponse.at('reason'), 'Forbidden');
-  t.equal((await call('GET', `${maps}/bad`)).code, 404);
+  t.equal((await call('GET', `${configMapsPath}/bad`)).code, 404);
   hooks.handlers.set('/check', () => ({ allowed: false }));
-  const deleteResponse = await call('DELETE', `${maps}/good`);
+  const deleteResponse = await call('DELETE', `${configMapsPath}/good`);
   t.equal(codeAndMessage(deleteResponse), '400 admission webhook "check.example.com" denied the request without explanation');
   t.match(hooks.calls.at(-1)?.request, {
     operation: 'DELETE',
@@ -55,7 +55,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
 
 t.test("an invalid webhook response gets Kubernetes' error message", async (t) => {
   const { server, hooks } = await withHooks();
-  await configureWebhooks(server, mutating, [makeWebhook('a')]);
+  await configureWebhooks(server, mutatingConfigsPath, [makeWebhook('a')]);
   const cases = [
     ['', '0-length response with status code: 200'],
     ["{'a': 1}", "invalid character '\\'' looking for beginning of object key string"],
@@ -72,7 +72,7 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
       'add operation does not apply: doc is missing path: "/a/b"',
     ],
   ] as const;
-  const createConfigMap = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
+  const createConfigMap = () => server.call('POST', configMapsPath, { body: { metadata: { name: 'broken' } } });
   for (const [response, expectedError] of cases) {
     hooks.handlers.set('/a', () => response);
     t.match(codeAndMessage(await createConfigMap()), expectedError);
@@ -83,13 +83,13 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
 
 t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {
   const { server, hooks } = await withHooks();
-  const later = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
-  await configureWebhooks(server, mutating, [makeWebhook('a'), makeWebhook('b', later)]);
+  const secondHookFields = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
+  await configureWebhooks(server, mutatingConfigsPath, [makeWebhook('a'), makeWebhook('b', secondHookFields)]);
   hooks.handlers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
   hooks.handlers.set('/b', () =>
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
-  const createResponse = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
+  const createResponse = await server.call('POST', configMapsPath, { body: { metadata: { name: 'chained' } } });
   t.equal(createResponse.at('metadata.name'), 'renamed', codeAndMessage(createResponse));
 });
 
@@ -130,17 +130,17 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     '/everything',
   ]);
   hooks.calls.length = 0;
-  await call('POST', maps, { body: { metadata: { name: 'seen', labels: { look: 'yes' } } } });
+  await call('POST', configMapsPath, { body: { metadata: { name: 'seen', labels: { look: 'yes' } } } });
   t.strictSame(hooks.calledPaths().sort(), ['/creates', '/everything', '/labelled']);
   hooks.calls.length = 0;
-  await call('PATCH', `${maps}/seen`, {
+  await call('PATCH', `${configMapsPath}/seen`, {
     body: { metadata: { labels: { look: null } } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
   t.strictSame(hooks.calledPaths().sort(), ['/everything', '/labelled'], 'the old labels match too');
   hooks.calls.length = 0;
-  const nothing = { body: { metadata: { name: 'other' }, webhooks: [] } };
-  t.equal((await call('POST', validating, nothing)).code, 201);
+  const emptyConfiguration = { body: { metadata: { name: 'other' }, webhooks: [] } };
+  t.equal((await call('POST', validating, emptyConfiguration)).code, 201);
   t.strictSame(hooks.calledPaths(), [], 'webhook configurations are exempt');
 });
 
@@ -151,7 +151,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
     makeWebhook('lenient', { ...withCondition('object.none'), failurePolicy: 'Ignore' }),
     makeWebhook('strict', withCondition('object.metadata.name == "b" && object.none')),
   ]);
-  const createConfigMap = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
+  const createConfigMap = (name: string) => server.call('POST', configMapsPath, { body: { metadata: { name } } });
   t.equal((await createConfigMap('a')).code, 201);
   t.equal(
     codeAndMessage(await createConfigMap('b')),
@@ -164,7 +164,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   await configureWebhooks(server, validating, [makeWebhook('strict')]);
-  const createConfigMap = (name: string) => call('POST', maps, { body: { metadata: { name } } });
+  const createConfigMap = (name: string) => call('POST', configMapsPath, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
       'nobody listens',
@@ -201,7 +201,7 @@ t.test('a webhook without side effects is called for a dry run, with dryRun set'
   const { server, hooks } = await withHooks();
   await configureWebhooks(server, validating, [makeWebhook('pure')]);
   const createConfigMap = () =>
-    server.call('POST', maps, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
+    server.call('POST', configMapsPath, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
   t.equal((await createConfigMap()).code, 201);
   t.match(hooks.calls[0]?.request, { dryRun: true, options: { dryRun: ['All'] } });
 });
@@ -211,18 +211,18 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const { call } = server;
   const podsPath = '/api/v1/namespaces/default/pods';
   const onPodCreate = { rules: rules(['pods'], ['CREATE']) };
-  await configureWebhooks(server, mutating, [
+  await configureWebhooks(server, mutatingConfigsPath, [
     makeWebhook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
     makeWebhook('second', onPodCreate),
   ]);
-  const label = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
+  const addLabelOp = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
   hooks.handlers.set('/first', () =>
-    patchOf([{ op: 'add', path: '/metadata/labels', value: { app: 'x' } }, label('first')]),
+    patchOf([{ op: 'add', path: '/metadata/labels', value: { app: 'x' } }, addLabelOp('first')]),
   );
   const sidecar = { name: 'sidecar', image: 'proxy:1' };
   hooks.handlers.set('/second', () =>
     patchOf([
-      label('second'),
+      addLabelOp('second'),
       { op: 'add', path: '/spec/containers/-', value: sidecar },
       { op: 'add', path: '/metadata/name', value: 'stolen' },
     ]),
@@ -261,7 +261,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   const service = { namespace: 'default', name: 'hook', path: '/check' };
   const caBundle = btoa(server.caPem);
   await configureWebhooks(server, validating, [makeWebhook('x', { clientConfig: { service, caBundle } })]);
-  t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
+  t.equal((await call('POST', configMapsPath, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
     connectTo: { host: createResponse.at('spec.clusterIP'), port: 443 },
@@ -269,7 +269,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   });
   await call('DELETE', '/api/v1/namespaces/default/services/hook');
   await eventually('the missing Service is reported', async () =>
-    codeAndMessage(await call('POST', maps, { body: { metadata: { name: 'n' } } })).includes(
+    codeAndMessage(await call('POST', configMapsPath, { body: { metadata: { name: 'n' } } })).includes(
       'service "hook" not found',
     ),
   );
@@ -311,9 +311,9 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
   await configureWebhooks(server, validating, [makeWebhook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
   hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
-  const later = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
-  t.teardown(() => later.stop());
-  t.equal((await later.call('GET', runtime)).code, 200);
+  const secondServer = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
+  t.teardown(() => secondServer.stop());
+  t.equal((await secondServer.call('GET', runtime)).code, 200);
   await call('DELETE', `${crdsPath}/tabs.${group}`);
   await eventually('gone', async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404);
 });

@@ -17,7 +17,7 @@ const policy = (rules: string) =>
   parseAuditPolicy('p.yaml', `apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [${rules}]`);
 
 t.test('an error in an audit policy is reported with its line', async (t) => {
-  const mistakes = [
+  const invalidPolicies = [
     ['', 'line 1: a Policy has 1 to 1000 rules'],
     ['{level: All}', 'line 3: level must be None or'],
     ['{level: None,\n  user: [a]}', 'line 4: a rule has no field "user"'],
@@ -26,7 +26,7 @@ t.test('an error in an audit policy is reported with its line', async (t) => {
     ['{level: None, nonResourceURLs: [/a*b]}', 'line 3: nonResourceURLs begin with /'],
     ['{level: None, resources: [{group: apps/v1}]}', 'line 3: group must be'],
   ] as const;
-  for (const [rules, message] of mistakes) t.throws(() => policy(rules), { message: `p.yaml, ${message}` });
+  for (const [rules, message] of invalidPolicies) t.throws(() => policy(rules), { message: `p.yaml, ${message}` });
 });
 
 t.test('rules select requests as in Kubernetes', async (t) => {

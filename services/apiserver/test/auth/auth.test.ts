@@ -57,9 +57,9 @@ t.test('authorization', async (t) => {
 
   t.test("errors match Kubernetes' messages", async (t) => {
     const somebody = user('somebody');
-    const namespaced = await call('GET', '/api/v1/namespaces/default/pods/x', { user: somebody });
+    const podResponse = await call('GET', '/api/v1/namespaces/default/pods/x', { user: somebody });
     t.equal(
-      namespaced.at('message'),
+      podResponse.at('message'),
       'pods "x" is forbidden: User "somebody" cannot get resource "pods" in API group "" in the namespace "default"',
     );
     const nodesResponse = await call('GET', '/api/v1/nodes', { user: somebody });
@@ -216,7 +216,7 @@ t.test('authorization', async (t) => {
   });
 
   t.test('the controller manager may write only aggregated rules into ClusterRoles', async (t) => {
-    const manager = { user: user('system:kube-controller-manager') };
+    const asControllerManager = { user: user('system:kube-controller-manager') };
     const aggregationLabels = { 'acme.com/gather': 'yes' };
     const rules = [{ apiGroups: ['acme.com'], resources: ['things'], verbs: ['get', 'frob'] }];
     await call('POST', `${rbac}/clusterroles`, {
@@ -229,20 +229,20 @@ t.test('authorization', async (t) => {
       },
     });
     const aggregationRule = { clusterRoleSelectors: [{ matchLabels: aggregationLabels }] };
-    const made = await call('POST', `${rbac}/clusterroles`, {
+    const createResponse = await call('POST', `${rbac}/clusterroles`, {
       body: { metadata: { name: 'gathering' }, aggregationRule },
     });
     const writeClusterRole = (overrides: object) =>
       call('PUT', `${rbac}/clusterroles/gathering`, {
-        ...manager,
-        body: { ...(typeof made.json === 'object' ? made.json : {}), ...overrides },
+        ...asControllerManager,
+        body: { ...(typeof createResponse.json === 'object' ? createResponse.json : {}), ...overrides },
       });
     const escalatedRules = [...rules, { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
     t.equal((await writeClusterRole({ rules: escalatedRules })).code, 403);
     t.equal((await writeClusterRole({ rules: escalatedRules, aggregationRule: undefined })).code, 403);
     t.equal((await writeClusterRole({ rules })).code, 200);
     const ownRolePatch = await call('PATCH', `${rbac}/clusterroles/kubelab:controllers`, {
-      ...manager,
+      ...asControllerManager,
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { rules: escalatedRules },
     });
@@ -278,8 +278,8 @@ t.test('authorization', async (t) => {
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
     const register = { metadata: { name: 'node-1' } };
     t.equal((await call('POST', '/api/v1/nodes', { user: otherNode, body: register })).code, 403);
-    const made = await call('POST', '/api/v1/nodes', { user: node, body: register });
-    t.match(made.at('spec.taints.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' });
+    const createResponse = await call('POST', '/api/v1/nodes', { user: node, body: register });
+    t.match(createResponse.at('spec.taints.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' });
   });
 
   t.test('impersonation: users and permissions', async (t) => {

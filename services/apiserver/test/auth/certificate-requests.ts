@@ -6,12 +6,12 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 /** Encodes a DER tag-length-value. Lengths above 127 use the long form (X.690, 8.1.3). */
 export function tlv(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(parts);
-  const length = body.length < 128 ? [body.length] : [0x82, body.length >> 8, body.length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...length]), body]);
+  const lengthBytes = body.length < 128 ? [body.length] : [0x82, body.length >> 8, body.length & 0xff];
+  return Buffer.concat([Buffer.from([tag, ...lengthBytes]), body]);
 }
 
 /** Encodes the same text in every string type that certificates may use. */
-export function inAllStringTypes(text: string): Readonly<Record<string, Buffer>> {
+export function encodeInAllStringTypes(text: string): Readonly<Record<string, Buffer>> {
   const bytes = Buffer.from(text);
   const wide = Buffer.concat([...bytes].map((byte) => Buffer.from([0, 0, 0, byte])));
   return {
@@ -26,7 +26,7 @@ export function inAllStringTypes(text: string): Readonly<Record<string, Buffer>>
 }
 
 /** Attributes of a subject: organization is 2.5.4.10, and common name is 2.5.4.3. */
-export const organization = (value: Uint8Array) =>
+export const organizationAttribute = (value: Uint8Array) =>
   tlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x0a]), value);
 
 export const commonNameAttribute = (name: string) =>
@@ -40,10 +40,10 @@ export function createCsr(subject: readonly (readonly Uint8Array[])[]): {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const name = tlv(0x30, ...subject.map((set) => tlv(0x31, ...set)));
   const spki = publicKey.export({ type: 'spki', format: 'der' });
-  const info = tlv(0x30, Buffer.from([0x02, 0x01, 0x00]), name, spki, tlv(0xa0));
+  const requestInfo = tlv(0x30, Buffer.from([0x02, 0x01, 0x00]), name, spki, tlv(0xa0));
   const ecdsaWithSha256 = tlv(0x30, Buffer.from('06082a8648ce3d040302', 'hex'));
-  const signature = tlv(0x03, Buffer.from([0]), sign('sha256', info, privateKey));
-  const body = tlv(0x30, info, ecdsaWithSha256, signature).toString('base64');
+  const signature = tlv(0x03, Buffer.from([0]), sign('sha256', requestInfo, privateKey));
+  const body = tlv(0x30, requestInfo, ecdsaWithSha256, signature).toString('base64');
   const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${body}\n-----END CERTIFICATE REQUEST-----\n`;
   return { pem, keyPem: String(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
 }

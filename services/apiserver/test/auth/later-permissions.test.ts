@@ -9,7 +9,7 @@ import { commonNameAttribute, createCsr } from './certificate-requests.js';
 const namespacePath = '/api/v1/namespaces/default';
 const certificatesPath = '/apis/certificates.k8s.io/v1';
 const signerName = 'example.com/pods';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
 t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   const server = await startServerWithVersion();
@@ -23,9 +23,9 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
    * object.
    */
   const create = async (path: string, name: string, fields: object = {}) => {
-    const made = await call('POST', path, { body: { metadata: { name }, ...fields } });
+    const created = await call('POST', path, { body: { metadata: { name }, ...fields } });
     await call('GET', path);
-    return made.at('metadata.uid');
+    return created.at('metadata.uid');
   };
   /**
    * Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group.
@@ -139,7 +139,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     t.equal((await call('GET', requestsPath, { user })).code, 403);
     t.equal((await call('GET', requestsPath, { user, query: { fieldSelector: 'spec.nodeName=a' } })).code, 200);
 
-    const issue = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
+    const issueCertificate = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
       const certificateChain = await signRequest(authority, csrPem, {
         usages: [],
         nowMs: nowMs + 240_000,
@@ -156,14 +156,14 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
         beginRefreshAt: timestamp(nowMs + durationMs / 2),
         notAfter: timestamp(Date.parse(validTo)),
       };
-      return (await call('PATCH', `${requestsPath}/web/status`, { user, headers: merge, body: { status } })).at(
+      return (await call('PATCH', `${requestsPath}/web/status`, { user, headers: mergePatchHeaders, body: { status } })).at(
         'message',
       );
     };
-    t.match(await issue(pem, writer), 'not permitted to sign');
-    t.match(await issue(createCsr([[commonNameAttribute('web')]]).pem), 'not issued to the requested public key');
-    t.match(await issue(pem, signer, 60_000), 'must be >= 1 hour');
-    t.equal(await issue(pem), undefined);
-    t.match(await issue(pem), 'immutable after');
+    t.match(await issueCertificate(pem, writer), 'not permitted to sign');
+    t.match(await issueCertificate(createCsr([[commonNameAttribute('web')]]).pem), 'not issued to the requested public key');
+    t.match(await issueCertificate(pem, signer, 60_000), 'must be >= 1 hour');
+    t.equal(await issueCertificate(pem), undefined);
+    t.match(await issueCertificate(pem), 'immutable after');
   });
 });

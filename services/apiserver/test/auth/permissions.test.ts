@@ -235,7 +235,7 @@ t.test('permissions in a new cluster', async (t) => {
     if (response.code !== 201) throw new Error(`${path}: ${response.text}`);
     return response;
   };
-  const inTeam = (resource: string) => `/api/v1/namespaces/team/${resource}`;
+  const teamPath = (resource: string) => `/api/v1/namespaces/team/${resource}`;
   await post('/api/v1/namespaces', { metadata: { name: 'team' } });
   for (const [role, kind, name] of [
     ['view', 'Group', 'viewers'],
@@ -247,7 +247,7 @@ t.test('permissions in a new cluster', async (t) => {
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: role },
       subjects: [{ kind, name, apiGroup: 'rbac.authorization.k8s.io' }],
     });
-  await post(inTeam('serviceaccounts'), { metadata: { name: 'runner' } });
+  await post(teamPath('serviceaccounts'), { metadata: { name: 'runner' } });
   await post('/api/v1/persistentvolumes', {
     metadata: { name: 'volume' },
     spec: {
@@ -261,7 +261,7 @@ t.test('permissions in a new cluster', async (t) => {
       },
     },
   });
-  await post(inTeam('persistentvolumeclaims'), {
+  await post(teamPath('persistentvolumeclaims'), {
     metadata: { name: 'claimed' },
     spec: {
       accessModes: ['ReadWriteOnce'],
@@ -274,8 +274,8 @@ t.test('permissions in a new cluster', async (t) => {
     metadata: { name: 'attached' },
     spec: { attacher: 'd.example.com', nodeName: 'node-1', source: { persistentVolumeName: 'volume' } },
   });
-  await post(inTeam('pods'), pod);
-  await post(inTeam('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
+  await post(teamPath('pods'), pod);
+  await post(teamPath('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
   const reviewAccess = async ({ who, verb, target }: Pick<PermissionCase, 'who' | 'verb' | 'target'>) => {
     const spec = { ...identities[who], ...specOf(verb, target) };

@@ -105,19 +105,19 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const firstServer = await readyServer(store);
   const { call } = firstServer;
-  const merge = { 'content-type': 'application/merge-patch+json' };
+  const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
   const extraRule = { apiGroups: ['acme.com'], resources: ['things'], verbs: ['get'] };
   await call('PATCH', `${rbac}/clusterroles/system:node-proxier`, {
-    headers: merge,
+    headers: mergePatchHeaders,
     body: { rules: [extraRule] },
   });
   await call('PATCH', `${rbac}/clusterroles/system:kube-dns`, {
-    headers: merge,
+    headers: mergePatchHeaders,
     body: { metadata: { annotations: { [autoupdateAnnotation]: 'false' } }, rules: [] },
   });
   await call('DELETE', `${rbac}/clusterrolebindings/system:discovery`);
   await call('PATCH', `${rbac}/clusterrolebindings/system:basic-user`, {
-    headers: merge,
+    headers: mergePatchHeaders,
     body: { subjects: [{ kind: 'User', name: 'ann', apiGroup: 'rbac.authorization.k8s.io' }] },
   });
   const secondServer = await readyServer(store, 'apiserver-1');

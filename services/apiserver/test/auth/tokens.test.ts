@@ -38,8 +38,8 @@ t.test('tokens of service accounts', async (t) => {
       'kubernetes.io': { namespace: 'default', serviceaccount: { name: 'robot', uid } },
       jti: /^[-0-9a-f]{36}$/,
     });
-    const me = await whoami(server, token);
-    t.match(me.at('status.userInfo'), {
+    const selfReview = await whoami(server, token);
+    t.match(selfReview.at('status.userInfo'), {
       username: 'system:serviceaccount:default:robot',
       uid,
       groups: ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'],
@@ -57,14 +57,14 @@ t.test('tokens of service accounts', async (t) => {
       const response = await call('POST', `${serviceAccountsPath}/robot/token`, { body: { metadata, spec } });
       return [response.code, response.at('message')];
     };
-    const invalid = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
+    const errorPrefix = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
     t.strictSame(await tryTokenRequest({ expirationSeconds: 599 }), [
       422,
-      `${invalid}: 599: may not specify a duration less than 10 minutes`,
+      `${errorPrefix}: 599: may not specify a duration less than 10 minutes`,
     ]);
     t.strictSame(await tryTokenRequest({ expirationSeconds: 2 ** 32 + 1 }), [
       422,
-      `${invalid}: 4294967297: may not specify a duration larger than 2^32 seconds`,
+      `${errorPrefix}: 4294967297: may not specify a duration larger than 2^32 seconds`,
     ]);
     t.equal((await tryTokenRequest({}, { name: 'other' }))[0], 422);
     t.equal((await tryTokenRequest({}, { namespace: 'other' }))[0], 422);
@@ -89,11 +89,11 @@ t.test('tokens of service accounts', async (t) => {
   t.test('a pod-bound token becomes invalid when the pod is deleted', async (t) => {
     const podsPath = '/api/v1/namespaces/default/pods';
     const spec = { serviceAccountName: 'robot', containers: [{ name: 'c', image: 'nginx' }] };
-    const makePod = async () => {
+    const createPod = async () => {
       const createResponse = await call('POST', podsPath, { body: { metadata: { name: 'p' }, spec } });
       return String(createResponse.at('metadata.uid'));
     };
-    const podUid = await makePod();
+    const podUid = await createPod();
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' } } });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'n' } } });
     const token = await requestToken(server, 'robot', {
@@ -118,7 +118,7 @@ t.test('tokens of service accounts', async (t) => {
     );
     await call('DELETE', `${podsPath}/p`, { query: { gracePeriodSeconds: '0' } });
     await eventually('the pod is gone', async () => (await whoami(server, token)).code === 401);
-    await makePod();
+    await createPod();
     t.equal((await whoami(server, token)).code, 401, 'a new pod of that name does not revive the token');
   });
 
@@ -238,8 +238,8 @@ t.test('tokens of service accounts', async (t) => {
         data: { token: Buffer.from(token).toString('base64') },
       },
     });
-    const me = await whoami(server, token);
-    t.match(me.at('status.userInfo'), { username: 'system:serviceaccount:default:old', uid: legacyUid });
+    const selfReview = await whoami(server, token);
+    t.match(selfReview.at('status.userInfo'), { username: 'system:serviceaccount:default:old', uid: legacyUid });
     await call('PATCH', `${secrets}/old-token`, {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { data: { token: Buffer.from('another').toString('base64') } },

@@ -2,20 +2,20 @@ import t from 'tap';
 import { type CallOptions, eventually, readyServer } from '../harness.js';
 
 /** Above 2^53, so a JavaScript number cannot distinguish this integer from the next integer. */
-const large = '1234567890123456789';
+const largeInt = '1234567890123456789';
 const largeIntPlusOne = '1234567890123456790';
 
 t.test('custom resources keep 64-bit integers', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const integer = { type: 'integer', format: 'int64' };
+  const int64Schema = { type: 'integer', format: 'int64' };
   const id = {
-    ...integer,
+    ...int64Schema,
     minimum: 5,
     'x-kubernetes-validations': [{ rule: 'self != 1234567890123456780' }],
   };
-  const set = { type: 'array', items: integer, 'x-kubernetes-list-type': 'set' };
-  const byDefault = { ...integer, default: 'LARGE', enum: ['LARGE', 7] };
+  const set = { type: 'array', items: int64Schema, 'x-kubernetes-list-type': 'set' };
+  const byDefault = { ...int64Schema, default: 'LARGE', enum: ['LARGE', 7] };
   const properties = { spec: { type: 'object', properties: { id, set, byDefault } } };
   const names = { plural: 'things', singular: 'thing', kind: 'Thing' };
   const columns = [{ name: 'Id', type: 'integer', jsonPath: '.spec.id' }];
@@ -34,49 +34,49 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     options: CallOptions = {},
   ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...options });
   const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-  const crdJson = JSON.stringify(crd).replaceAll('"LARGE"', large);
-  const made = await send('POST', crdsPath, 'application/json', crdJson);
-  t.equal(made.code, 201, made.text);
+  const crdJson = JSON.stringify(crd).replaceAll('"LARGE"', largeInt);
+  const crdResponse = await send('POST', crdsPath, 'application/json', crdJson);
+  t.equal(crdResponse.code, 201, crdResponse.text);
   await eventually('served', async () => (await server.call('GET', thingsPath)).code === 200);
 
-  const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${large},"set":[${large},${largeIntPlusOne}]}}`;
+  const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${largeInt},"set":[${largeInt},${largeIntPlusOne}]}}`;
   const createResponse = await send('POST', thingsPath, 'application/json', text);
   t.equal(createResponse.code, 201, createResponse.text);
-  t.match(createResponse.text, `"byDefault":${large}`);
+  t.match(createResponse.text, `"byDefault":${largeInt}`);
   for (const documentPath of ['/openapi/v2', '/openapi/v3/apis/e.com/v1', crdsPath])
     t.match(
       (await server.call('GET', documentPath, { headers: { accept: 'application/json' } })).text,
-      `"default":${large}`,
+      `"default":${largeInt}`,
       documentPath,
     );
-  const yaml = `apiVersion: e.com/v1\nkind: Thing\nmetadata: {name: b}\nspec: {id: ${large}}\n`;
+  const yaml = `apiVersion: e.com/v1\nkind: Thing\nmetadata: {name: b}\nspec: {id: ${largeInt}}\n`;
   t.equal((await send('POST', thingsPath, 'application/yaml', yaml)).code, 201);
   const acceptHeaders = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
   for (const accept of acceptHeaders)
     for (const url of [`${thingsPath}/a`, thingsPath])
-      t.match((await server.call('GET', url, { headers: { accept } })).text, large, `${url} as ${accept}`);
+      t.match((await server.call('GET', url, { headers: { accept } })).text, largeInt, `${url} as ${accept}`);
   const fieldSelector = 'metadata.name=a';
   const query = { watch: 'true', resourceVersion: '0', timeoutSeconds: '1', fieldSelector };
   t.match(
     (await server.call('GET', thingsPath, { query })).text,
-    `"id":${large}`,
+    `"id":${largeInt}`,
     'watch events have the exact value',
   );
 
-  const [merge, json] = ['application/merge-patch+json', 'application/json-patch+json'];
+  const [mergePatchType, jsonPatchType] = ['application/merge-patch+json', 'application/json-patch+json'];
   for (const [type, patch, code, expectedId] of [
-    [merge, '{"metadata":{"labels":{"a":"b"}}}', 200, large],
-    [merge, `{"spec":{"id":${largeIntPlusOne}}}`, 200, largeIntPlusOne],
-    [json, `[{"op":"test","path":"/spec/id","value":${large}}]`, 422, largeIntPlusOne],
+    [mergePatchType, '{"metadata":{"labels":{"a":"b"}}}', 200, largeInt],
+    [mergePatchType, `{"spec":{"id":${largeIntPlusOne}}}`, 200, largeIntPlusOne],
+    [jsonPatchType, `[{"op":"test","path":"/spec/id","value":${largeInt}}]`, 422, largeIntPlusOne],
     [
-      json,
-      `[{"op":"test","path":"/spec/id","value":${largeIntPlusOne}},{"op":"replace","path":"/spec/id","value":${large}}]`,
+      jsonPatchType,
+      `[{"op":"test","path":"/spec/id","value":${largeIntPlusOne}},{"op":"replace","path":"/spec/id","value":${largeInt}}]`,
       200,
-      large,
+      largeInt,
     ],
-    [merge, '{"spec":{"id":1234567890123456780}}', 422, large],
-    [merge, '{"spec":{"id":-1234567890123456780}}', 422, large],
-    [merge, `{"spec":{"set":[${large},${large}]}}`, 422, large],
+    [mergePatchType, '{"spec":{"id":1234567890123456780}}', 422, largeInt],
+    [mergePatchType, '{"spec":{"id":-1234567890123456780}}', 422, largeInt],
+    [mergePatchType, `{"spec":{"set":[${largeInt},${largeInt}]}}`, 422, largeInt],
   ] as const) {
     const response = await send('PATCH', `${thingsPath}/a`, type, patch);
     t.equal(response.code, code, `${patch} ${response.text}`);
@@ -87,7 +87,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     'PATCH',
     `${thingsPath}/b`,
     'application/apply-patch+yaml',
-    yaml.replace(large, largeIntPlusOne),
+    yaml.replace(largeInt, largeIntPlusOne),
     applyOptions,
   );
   t.match(firstApply.text, `"id":${largeIntPlusOne}`);
@@ -96,7 +96,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     'PATCH',
     `${thingsPath}/b`,
     'application/apply-patch+yaml',
-    yaml.replace(large, largeIntPlusOne),
+    yaml.replace(largeInt, largeIntPlusOne),
     applyOptions,
   );
   t.equal(secondApply.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
@@ -105,7 +105,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   t.teardown(() => secondServer.stop());
   t.match(
     (await secondServer.call('GET', `${thingsPath}/a`)).text,
-    `"id":${large}`,
+    `"id":${largeInt}`,
     'a second apiserver reads the exact value from the store',
   );
 });
@@ -113,11 +113,11 @@ t.test('custom resources keep 64-bit integers', async (t) => {
 t.test('built-in kinds accept integers above 2^53', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const text = `{"metadata":{"name":"c","generation":${large}},"data":{"a":"${large}"}}`;
+  const text = `{"metadata":{"name":"c","generation":${largeInt}},"data":{"a":"${largeInt}"}}`;
   const createResponse = await server.call('POST', '/api/v1/namespaces/default/configmaps', {
     body: Buffer.from(text),
     headers: { 'content-type': 'application/json' },
   });
   t.equal(createResponse.code, 201, createResponse.text);
-  t.equal(createResponse.at('data.a'), large);
+  t.equal(createResponse.at('data.a'), largeInt);
 });

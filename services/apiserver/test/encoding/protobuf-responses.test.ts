@@ -194,7 +194,7 @@ t.test('a server responds in protobuf', async (t) => {
   const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
-  const maps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const makeConfigMap = (name: string, data = {}) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -207,39 +207,39 @@ t.test('a server responds in protobuf', async (t) => {
     'get, create, update, patch, delete and lists give the same results as with JSON',
     async (t) => {
       const sent = encodeProtobuf(makeConfigMap('a', { x: '1' }));
-      const made = await call('POST', maps, { body: sent, headers: { accept, 'content-type': type } });
-      t.equal(made.code, 201);
-      t.equal(made.headers['content-type'], type);
-      const json = await call('GET', `${maps}/a`);
-      t.strictSame(withoutZeros(decodeProtobuf(made.bytes)), withoutZeros(json.json));
-      const getResponse = await call('GET', `${maps}/a`, { headers });
-      t.strictSame(withoutZeros(decodeProtobuf(getResponse.bytes)), withoutZeros(json.json));
-      const put = await call('PUT', `${maps}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
+      const createResponse = await call('POST', configMapsPath, { body: sent, headers: { accept, 'content-type': type } });
+      t.equal(createResponse.code, 201);
+      t.equal(createResponse.headers['content-type'], type);
+      const jsonResponse = await call('GET', `${configMapsPath}/a`);
+      t.strictSame(withoutZeros(decodeProtobuf(createResponse.bytes)), withoutZeros(jsonResponse.json));
+      const getResponse = await call('GET', `${configMapsPath}/a`, { headers });
+      t.strictSame(withoutZeros(decodeProtobuf(getResponse.bytes)), withoutZeros(jsonResponse.json));
+      const put = await call('PUT', `${configMapsPath}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
       t.strictSame(decodeProtobuf(put.bytes).data, { x: '2' });
       const patch = { accept, 'content-type': 'application/merge-patch+json' };
-      const patched = await call('PATCH', `${maps}/a`, { body: { data: { y: '3' } }, headers: patch });
+      const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { y: '3' } }, headers: patch });
       t.strictSame(decodeProtobuf(patched.bytes).data, { x: '2', y: '3' });
-      const list = await call('GET', maps, { headers });
+      const list = await call('GET', configMapsPath, { headers });
       t.equal(list.headers['content-type'], type);
-      const items = decodeList(list.bytes);
+      const decodedList = decodeList(list.bytes);
       // List at the same resourceVersion, because the apiserver's background writes keep raising it.
-      const query = { resourceVersion: String(items.resourceVersion), resourceVersionMatch: 'Exact' };
-      const inJson = await call('GET', maps, { query });
-      t.strictSame([items.typeMeta.apiVersion, items.typeMeta.kind], ['v1', 'ConfigMapList']);
-      t.equal(items.resourceVersion, inJson.at('metadata.resourceVersion'));
-      t.strictSame(items.messages, [...new Set(items.messages)]);
-      t.equal(items.messages.length, propertiesOf(inJson.at('items')).length);
-      const deleteResponse = await call('DELETE', `${maps}/a`, { headers });
+      const query = { resourceVersion: String(decodedList.resourceVersion), resourceVersionMatch: 'Exact' };
+      const jsonList = await call('GET', configMapsPath, { query });
+      t.strictSame([decodedList.typeMeta.apiVersion, decodedList.typeMeta.kind], ['v1', 'ConfigMapList']);
+      t.equal(decodedList.resourceVersion, jsonList.at('metadata.resourceVersion'));
+      t.strictSame(decodedList.messages, [...new Set(decodedList.messages)]);
+      t.equal(decodedList.messages.length, propertiesOf(jsonList.at('items')).length);
+      const deleteResponse = await call('DELETE', `${configMapsPath}/a`, { headers });
       const status = decodeProtobuf(deleteResponse.bytes);
       t.strictSame([status.kind, status.status, pick(status, 'details.name')], ['Status', 'Success', 'a']);
     },
   );
 
   await t.test('errors are a Status in protobuf, if requested', async (t) => {
-    const notFoundResponse = await call('GET', `${maps}/none`, { headers });
+    const notFoundResponse = await call('GET', `${configMapsPath}/none`, { headers });
     t.strictSame([notFoundResponse.code, notFoundResponse.headers['content-type']], [404, type]);
-    const json = await call('GET', `${maps}/none`);
-    t.strictSame(withoutZeros(decodeProtobuf(notFoundResponse.bytes)), withoutZeros(json.json));
+    const jsonResponse = await call('GET', `${configMapsPath}/none`);
+    t.strictSame(withoutZeros(decodeProtobuf(notFoundResponse.bytes)), withoutZeros(jsonResponse.json));
   });
 
   await t.test('the response has the preferred format of the client that the server supports', async (t) => {
@@ -255,14 +255,14 @@ t.test('a server responds in protobuf', async (t) => {
       ['application/cbor', 406, 'application/json'],
     ];
     for (const [wanted, code, expectedType] of negotiationCases) {
-      const response = await call('GET', maps, { headers: { accept: wanted } });
+      const response = await call('GET', configMapsPath, { headers: { accept: wanted } });
       t.strictSame([response.code, response.headers['content-type']], [code, expectedType], wanted);
     }
   });
 
   await t.test('clients can request PartialObjectMetadata', async (t) => {
-    await call('POST', maps, { body: makeConfigMap('meta', { big: 'x'.repeat(100) }) });
-    const single = await call('GET', `${maps}/meta`, { headers: { accept: `${type};${metadataParameters}` } });
+    await call('POST', configMapsPath, { body: makeConfigMap('meta', { big: 'x'.repeat(100) }) });
+    const single = await call('GET', `${configMapsPath}/meta`, { headers: { accept: `${type};${metadataParameters}` } });
     const object = decodeProtobuf(single.bytes);
     t.strictSame([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
     t.equal(pick(object, 'metadata.name'), 'meta');
@@ -270,7 +270,7 @@ t.test('a server responds in protobuf', async (t) => {
     for (const version of ['v1', 'v1beta1']) {
       const wanted = `${type};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
       const list = decodeList(
-        (await call('GET', maps, { headers: { accept: wanted } })).bytes,
+        (await call('GET', configMapsPath, { headers: { accept: wanted } })).bytes,
         version === 'v1' ? 2 : 1,
       );
       t.strictSame(list.typeMeta, {
@@ -324,7 +324,7 @@ t.test('a server responds in protobuf', async (t) => {
       ['MODIFIED', 'ConfigMap', '2'],
       ['DELETED', 'ConfigMap', '2'],
     ]);
-    const late = await transport.stream({
+    const initialEventsWatch = await transport.stream({
       method: 'GET',
       path: configMaps,
       query: {
@@ -337,7 +337,7 @@ t.test('a server responds in protobuf', async (t) => {
       headers: { accept: `${type};${metadataParameters}` },
       signal: new AbortController().signal,
     });
-    for await (const { type: eventType, object } of decodeWatchFrames(late)) {
+    for await (const { type: eventType, object } of decodeWatchFrames(initialEventsWatch)) {
       t.equal(object.kind, 'PartialObjectMetadata');
       if (eventType !== 'BOOKMARK') continue;
       t.strictSame(pick(object, 'metadata.annotations'), { 'k8s.io/initial-events-end': 'true' });
@@ -346,13 +346,13 @@ t.test('a server responds in protobuf', async (t) => {
   });
 
   await t.test('a streamed list has the same content', async (t) => {
-    const namespaced = '/api/v1/namespaces/kube-public/configmaps';
+    const publicConfigMapsPath = '/api/v1/namespaces/kube-public/configmaps';
     for (let index = 0; index < 30; index += 1)
-      await call('POST', namespaced, { body: makeConfigMap(`long-${index}`, { big: 'y'.repeat(10_000) }) });
-    const response = await call('GET', namespaced, { headers });
-    const json = await call('GET', namespaced);
+      await call('POST', publicConfigMapsPath, { body: makeConfigMap(`long-${index}`, { big: 'y'.repeat(10_000) }) });
+    const response = await call('GET', publicConfigMapsPath, { headers });
+    const jsonResponse = await call('GET', publicConfigMapsPath);
     t.ok(response.bytes.byteLength > 300_000);
-    t.equal(decodeList(response.bytes).messages.length, propertiesOf(json.at('items')).length);
+    t.equal(decodeList(response.bytes).messages.length, propertiesOf(jsonResponse.at('items')).length);
   });
 
   await t.test('custom resources must be JSON; their metadata may be protobuf', async (t) => {
@@ -383,8 +383,8 @@ t.test('a server responds in protobuf', async (t) => {
       metadata: { name: 'x' },
       anything: 1,
     };
-    const made = await call('POST', customPath, { body: object, headers });
-    t.strictSame([made.code, made.headers['content-type']], [201, 'application/json']);
+    const createResponse = await call('POST', customPath, { body: object, headers });
+    t.strictSame([createResponse.code, createResponse.headers['content-type']], [201, 'application/json']);
     t.equal((await call('GET', customPath, { headers: { accept: type } })).code, 406);
     const sent = { 'content-type': type };
     t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: sent })).code, 415);

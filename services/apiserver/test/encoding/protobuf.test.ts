@@ -29,18 +29,18 @@ const encodeField = (number: number, value: string | Buffer | number): Buffer =>
   const length = bytes.length < 128 ? [bytes.length] : [(bytes.length & 127) | 128, bytes.length >> 7];
   return Buffer.concat([Buffer.from([...tag(number, 2), ...length]), bytes]);
 };
-const message = (...fields: Buffer[]) => Buffer.concat(fields);
+const joinFields = (...fields: Buffer[]) => Buffer.concat(fields);
 /** Wraps a message in Kubernetes' envelope: the magic prefix and a runtime.Unknown. */
 const wrapInEnvelope = (apiVersion: string, kind: string, raw: Buffer) =>
-  message(Buffer.from('k8s\0'), encodeField(1, message(encodeField(1, apiVersion), encodeField(2, kind))), encodeField(2, raw));
+  joinFields(Buffer.from('k8s\0'), encodeField(1, joinFields(encodeField(1, apiVersion), encodeField(2, kind))), encodeField(2, raw));
 
 t.test('a protobuf body is decoded to the same object as its JSON', async (t) => {
   const metadata = encodeField(
     1,
-    message(encodeField(1, 'web'), encodeField(2, ''), encodeField(8, ''), encodeField(11, message(encodeField(1, 'a'), encodeField(2, 'b')))),
+    joinFields(encodeField(1, 'web'), encodeField(2, ''), encodeField(8, ''), encodeField(11, joinFields(encodeField(1, 'a'), encodeField(2, 'b')))),
   );
-  const data = message(encodeField(1, 'key'), encodeField(2, Buffer.from([1, 2, 3])));
-  t.strictSame(decodeProtobuf(wrapInEnvelope('v1', 'Secret', message(metadata, encodeField(2, data), encodeField(3, 'Opaque')))), {
+  const data = joinFields(encodeField(1, 'key'), encodeField(2, Buffer.from([1, 2, 3])));
+  t.strictSame(decodeProtobuf(wrapInEnvelope('v1', 'Secret', joinFields(metadata, encodeField(2, data), encodeField(3, 'Opaque')))), {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'web', labels: { a: 'b' } },
@@ -50,7 +50,7 @@ t.test('a protobuf body is decoded to the same object as its JSON', async (t) =>
 });
 
 t.test('Go pointer fields keep zero values, and embedded structs are inlined in their parent', async (t) => {
-  const volume = message(encodeField(1, 'v'), encodeField(2, encodeField(2, '')));
+  const volume = joinFields(encodeField(1, 'v'), encodeField(2, encodeField(2, '')));
   const spec = encodeField(2, encodeField(1, volume));
   const pod = decodeProtobuf(wrapInEnvelope('v1', 'Pod', spec));
   t.strictSame(pod.spec, { volumes: [{ name: 'v', emptyDir: {} }] });
@@ -73,7 +73,7 @@ t.test('every served kind has a protobuf message that begins with its metadata',
 });
 
 t.test('union types of schemas are decoded to their JSON form', async (t) => {
-  const schema = message(
+  const schema = joinFields(
     encodeField(5, 'object'),
     encodeField(30, encodeField(1, 1)),
     encodeField(24, encodeField(1, encodeField(5, 'string'))),
@@ -81,7 +81,7 @@ t.test('union types of schemas are decoded to their JSON form', async (t) => {
     encodeField(20, encodeField(1, '1')),
     Buffer.concat([Buffer.from([9 * 8 + 1]), Buffer.from(new Float64Array([2.5]).buffer)]),
   );
-  const version = message(encodeField(1, 'v1'), encodeField(4, encodeField(1, schema)));
+  const version = joinFields(encodeField(1, 'v1'), encodeField(4, encodeField(1, schema)));
   const definition = decodeProtobuf(
     wrapInEnvelope('apiextensions.k8s.io/v1', 'CustomResourceDefinition', encodeField(2, encodeField(7, version))),
   );

@@ -14,15 +14,15 @@ t.test('component statuses and bindings', async (t) => {
     t.match(await readCondition('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
     t.match(await readCondition('scheduler'), { status: 'Unknown', error: 'nobody leads' });
     const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
-    const lease = (name: string, overrides: object) => ({
+    const makeLease = (name: string, overrides: object) => ({
       metadata: { name },
       spec: { holderIdentity: `${name}-0`, leaseDurationSeconds: 600, renewTime, ...overrides },
     });
-    const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+    const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
     const expiredSpec = { renewTime: '2020-01-01T00:00:00.000000Z' };
-    for (const body of [lease('kube-scheduler', {}), lease('kube-controller-manager', expiredSpec)]) {
-      const made = await call('POST', leases, { body });
-      t.equal(made.code, 201, codeAndMessage(made));
+    for (const body of [makeLease('kube-scheduler', {}), makeLease('kube-controller-manager', expiredSpec)]) {
+      const created = await call('POST', leasesPath, { body });
+      t.equal(created.code, 201, codeAndMessage(created));
     }
     t.match(await readCondition('scheduler'), { status: 'True', message: 'ok' });
     t.match(await readCondition('controller-manager'), {
@@ -69,8 +69,8 @@ t.test('component statuses and bindings', async (t) => {
     );
     const bindingsPath = '/api/v1/namespaces/default/bindings';
     const target = { kind: 'Node', name: 'node-1' };
-    const nameless = await call('POST', bindingsPath, { body: { target } });
-    t.equal(nameless.code, 400, codeAndMessage(nameless));
+    const namelessBinding = await call('POST', bindingsPath, { body: { target } });
+    t.equal(namelessBinding.code, 400, codeAndMessage(namelessBinding));
     const firstBinding = await call('POST', bindingsPath, { body: { metadata: { name: 'p' }, target } });
     t.equal(firstBinding.code, 201, codeAndMessage(firstBinding));
     t.equal((await call('GET', `${podsPath}/p`)).at('spec.nodeName'), 'node-1');

@@ -19,12 +19,12 @@ t.test('a server counts decisions by authorizer, and measures admission plugins'
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const maps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const nodeUser = { name: 'system:node:n', groups: ['system:nodes', 'system:authenticated'] };
   t.equal((await call('GET', '/apis/node.k8s.io/v1/runtimeclasses', { user: nodeUser })).code, 200);
-  t.equal((await call('POST', maps, { body: { metadata: { name: 'a' } } })).code, 201);
-  const inMissingNamespace = '/api/v1/namespaces/none/configmaps';
-  t.equal((await call('POST', inMissingNamespace, { body: { metadata: { name: 'a' } } })).code, 404);
+  t.equal((await call('POST', configMapsPath, { body: { metadata: { name: 'a' } } })).code, 201);
+  const missingNamespacePath = '/api/v1/namespaces/none/configmaps';
+  t.equal((await call('POST', missingNamespacePath, { body: { metadata: { name: 'a' } } })).code, 404);
   const { text } = await call('GET', '/metrics');
   t.match(text, 'apiserver_authorization_decisions_total{type="Node",name="node",decision="allowed"} ');
   const admissionSeries = (rejected: boolean) =>

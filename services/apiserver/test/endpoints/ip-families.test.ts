@@ -4,7 +4,7 @@ import { objectKey } from '../../src/storage/keys.js';
 import { type ApiResult, eventually, readyServer, type TestServer } from '../harness.js';
 
 const servicesPath = '/api/v1/namespaces/default/services';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const selector = { app: 'a' };
 const headlessSpec = { clusterIP: 'None' };
 const externalNameSpec = { type: 'ExternalName', externalName: 'a.b' };
@@ -115,7 +115,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
     const value = Buffer.from(JSON.stringify(stored));
     await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
     const body = { metadata: { labels: { a: 'b' } } };
-    const patchResponse = await call('PATCH', `${servicesPath}/old`, { body, headers: merge });
+    const patchResponse = await call('PATCH', `${servicesPath}/old`, { body, headers: mergePatchHeaders });
     t.equal(patchResponse.at('spec.clusterIP'), createResponse.at('spec.clusterIP'), patchResponse.text);
   });
 });
@@ -126,7 +126,7 @@ t.test('in a dual-stack cluster', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const patch = (name: string, spec: object) =>
-    call('PATCH', `${servicesPath}/${name}`, { body: { spec }, headers: merge });
+    call('PATCH', `${servicesPath}/${name}`, { body: { spec }, headers: mergePatchHeaders });
   const createService = (name: string, spec: object) =>
     call('POST', servicesPath, {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
@@ -173,11 +173,11 @@ t.test('in a dual-stack cluster', async (t) => {
 
   await t.test('a Service keeps both cluster IPs when the cluster becomes single-stack', async (t) => {
     const prefers = await createService('prefers', { ipFamilyPolicy: 'PreferDualStack' });
-    const later = await readyServer(server.store, 'apiserver-1', server.tokens);
-    t.teardown(() => later.stop());
+    const singleStackServer = await readyServer(server.store, 'apiserver-1', server.tokens);
+    t.teardown(() => singleStackServer.stop());
     const path = `${servicesPath}/prefers`;
     const body = { spec: { selector: { app: 'b' } } };
-    const patchResponse = await later.call('PATCH', path, { body, headers: merge });
+    const patchResponse = await singleStackServer.call('PATCH', path, { body, headers: mergePatchHeaders });
     t.strictSame(patchResponse.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), patchResponse.text);
   });
 });

@@ -14,7 +14,7 @@ import {
 } from '../harness.js';
 import { samples } from '../samples.js';
 
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 const served = [...kinds, ...viewKinds];
@@ -100,16 +100,16 @@ t.test('every kind', async (t) => {
         'writing the object back changes nothing, except in a new PVC',
       );
       const patch = { metadata: { labels: { patched: 'yes' } } };
-      const patched = await call('PATCH', path, { body: patch, headers: merge });
+      const patched = await call('PATCH', path, { body: patch, headers: mergePatchHeaders });
       t.equal(errorOf(patched), '', 'patch');
       t.match(patched.json, patch);
       const query = { fieldManager: 'test', force: 'true' };
-      const intent = {
+      const applyConfiguration = {
         apiVersion: groupVersionOf(kind),
         kind: kind.kind,
         metadata: { name, annotations: { a: 'b' } },
       };
-      const applyResponse = await call('PATCH', path, { body: intent, headers: applyHeaders, query });
+      const applyResponse = await call('PATCH', path, { body: applyConfiguration, headers: applyHeaders, query });
       t.equal(errorOf(applyResponse), '', 'apply');
       t.equal(
         applyResponse.at('metadata.generation'),
@@ -120,17 +120,17 @@ t.test('every kind', async (t) => {
       if (kind.hasStatus && sampleStatus !== undefined) {
         const status = await call('PATCH', `${path}/status`, {
           body: { status: sampleStatus },
-          headers: merge,
+          headers: mergePatchHeaders,
         });
         t.equal(errorOf(status), '', 'status');
         t.match(status.at('status'), sampleStatus);
-        const ignored = await call('PATCH', path, { body: { status: null }, headers: merge });
-        t.match(ignored.at('status'), sampleStatus, 'status is written through /status alone');
+        const mainResourcePatch = await call('PATCH', path, { body: { status: null }, headers: mergePatchHeaders });
+        t.match(mainResourcePatch.at('status'), sampleStatus, 'status is written through /status alone');
       }
 
-      const listed = await call('GET', collectionPath, { query: { labelSelector: 'patched=yes' } });
-      t.match(listed.json, { kind: kind.listKind, apiVersion: groupVersionOf(kind) });
-      t.equal(listed.at('items.0.metadata.name'), name);
+      const listResponse = await call('GET', collectionPath, { query: { labelSelector: 'patched=yes' } });
+      t.match(listResponse.json, { kind: kind.listKind, apiVersion: groupVersionOf(kind) });
+      t.equal(listResponse.at('items.0.metadata.name'), name);
       const printed = (
         await call('GET', collectionPath, { headers: table, query: { labelSelector: 'patched=yes' } })
       ).json;
@@ -161,7 +161,7 @@ t.test('every kind', async (t) => {
         await eventually('cleaned up', async () => (await call('GET', path)).code === 404);
       if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
-        const { code } = await call('PATCH', path, { body, headers: merge });
+        const { code } = await call('PATCH', path, { body, headers: mergePatchHeaders });
         t.equal(code, 200, 'a deleted storage object remains until its protection finalizer is removed');
       }
       t.equal((await call('GET', path)).code, 404);

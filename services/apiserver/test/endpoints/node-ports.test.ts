@@ -17,17 +17,17 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
         spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
       },
     });
-  const nodePort = async (spec = {}) => Number((await createService(spec)).at('spec.ports.0.nodePort'));
-  const local = await createService({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
-  t.equal(local.at('spec.ports.0.nodePort'), 30_081);
+  const allocateNodePort = async (spec = {}) => Number((await createService(spec)).at('spec.ports.0.nodePort'));
+  const loadBalancer = await createService({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
+  t.equal(loadBalancer.at('spec.ports.0.nodePort'), 30_081);
   const nonPreferredPorts = [
-    Number(local.at('spec.healthCheckNodePort')),
-    await nodePort({ ports: [{ port: 53, protocol: 'UDP' }] }),
+    Number(loadBalancer.at('spec.healthCheckNodePort')),
+    await allocateNodePort({ ports: [{ port: 53, protocol: 'UDP' }] }),
   ];
-  t.strictSame([await nodePort(), await nodePort()], [30_082, 30_083]);
-  t.strictSame([...nonPreferredPorts, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
+  t.strictSame([await allocateNodePort(), await allocateNodePort()], [30_082, 30_083]);
+  t.strictSame([...nonPreferredPorts, await allocateNodePort()].toSorted(), [30_084, 30_085, 30_086]);
   t.match((await createService({})).at('message'), /range is full/);
-  t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
+  t.equal(await allocateNodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
 });
 
 t.test('--reserved-node-ports accepts only ports and ranges within the NodePort range', async (t) => {

@@ -33,7 +33,7 @@ t.test('objects', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const merge = { 'content-type': 'application/merge-patch+json' };
+  const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
   t.test('create sets the server-generated fields, and rejects a duplicate name', async (t) => {
     const createResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
@@ -59,7 +59,7 @@ t.test('objects', async (t) => {
   t.test('a no-op update or patch keeps the resourceVersion', async (t) => {
     const originalResponse = await call('GET', `${configMapsPath}/a`);
     const put = await call('PUT', `${configMapsPath}/a`, { body: originalResponse.json });
-    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { x: '1' } }, headers: merge });
+    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { x: '1' } }, headers: mergePatchHeaders });
     const originalVersion = originalResponse.at('metadata.resourceVersion');
     t.strictSame(
       [put, patched].map((response) => response.at('metadata.resourceVersion')),
@@ -83,9 +83,9 @@ t.test('objects', async (t) => {
       const key = Buffer.from(request.success[0]?.type === 'put' ? request.success[0].key : []).toString();
       if (raced || key !== '/registry/core/configmaps/default/a') return;
       raced = true;
-      await call('PATCH', `${configMapsPath}/a`, { body: { data: { other: '1' } }, headers: merge });
+      await call('PATCH', `${configMapsPath}/a`, { body: { data: { other: '1' } }, headers: mergePatchHeaders });
     };
-    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { mine: '1' } }, headers: merge });
+    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { mine: '1' } }, headers: mergePatchHeaders });
     server.store.beforeTxn = () => undefined;
     t.ok(raced);
     t.match(patched.at('data'), { mine: '1', other: '1' });
@@ -102,7 +102,7 @@ t.test('objects', async (t) => {
   t.test('generation counts changes of the spec; the status changes only through /status', async (t) => {
     await call('POST', deploymentsPath, { body: makeDeployment('web') });
     const patch = (path: string, body: object) =>
-      call('PATCH', `${deploymentsPath}/web${path}`, { body, headers: merge });
+      call('PATCH', `${deploymentsPath}/web${path}`, { body, headers: mergePatchHeaders });
     t.equal((await patch('', { metadata: { labels: { a: 'b' } } })).at('metadata.generation'), 1);
     t.equal((await patch('', { spec: { replicas: 2 } })).at('metadata.generation'), 2);
     t.equal((await patch('', { status: { replicas: 7 } })).at('status.replicas'), undefined);
@@ -110,7 +110,7 @@ t.test('objects', async (t) => {
     t.match(status.json, { metadata: { generation: 2 }, spec: { replicas: 2 }, status: { replicas: 7 } });
     const scaled = await call('PATCH', `${deploymentsPath}/web/scale`, {
       body: { spec: { replicas: 5 } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.match(scaled.json, { kind: 'Scale', apiVersion: 'autoscaling/v1', spec: { replicas: 5 } });
   });
@@ -123,10 +123,10 @@ t.test('objects', async (t) => {
     t.equal((await call('GET', `${configMapsPath}/held`)).code, 200);
     const addFinalizerResponse = await call('PATCH', `${configMapsPath}/held`, {
       body: { metadata: { finalizers: ['example.com/wait', 'example.com/more'] } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.equal(addFinalizerResponse.code, 422);
-    await call('PATCH', `${configMapsPath}/held`, { body: { metadata: { finalizers: null } }, headers: merge });
+    await call('PATCH', `${configMapsPath}/held`, { body: { metadata: { finalizers: null } }, headers: mergePatchHeaders });
     t.equal((await call('GET', `${configMapsPath}/held`)).code, 404);
   });
 
@@ -214,10 +214,10 @@ t.test('objects', async (t) => {
     const sharedNodePort = createResponse.at('spec.ports.0.nodePort');
     t.equal(createResponse.code, 201, createResponse.text);
     t.equal(createResponse.at('spec.ports.1.nodePort'), sharedNodePort, 'both protocols get the same node port');
-    const merge = { 'content-type': 'application/merge-patch+json' };
+    const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
     const asClusterIp = await call('PATCH', `${servicesPath}/dns`, {
       body: { spec: { type: 'ClusterIP' } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.equal(asClusterIp.code, 200, asClusterIp.text);
     t.strictSame(
@@ -229,10 +229,10 @@ t.test('objects', async (t) => {
     t.equal(loadBalancer.at('spec.ports.0.nodePort'), undefined);
     const policy = (externalTrafficPolicy: string, overrides = {}) => ({
       body: { spec: { externalTrafficPolicy, ...overrides } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
-    const local = await call('PATCH', `${servicesPath}/balanced`, policy('Local'));
-    const healthCheckPort = Number(local.at('spec.healthCheckNodePort'));
+    const localPolicy = await call('PATCH', `${servicesPath}/balanced`, policy('Local'));
+    const healthCheckPort = Number(localPolicy.at('spec.healthCheckNodePort'));
     t.ok(healthCheckPort >= 30_000 && healthCheckPort <= 32_767, 'the policy Local allocates a healthCheckNodePort');
     t.match(
       statusOf(await call('PATCH', `${servicesPath}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
@@ -244,7 +244,7 @@ t.test('objects', async (t) => {
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
     t.equal((await call('POST', servicesPath, { body: taken })).code, 201, 'the port is free again');
     const externalNamePatch = { spec: { type: 'ExternalName', externalName: 'a.b' } };
-    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: externalNamePatch, headers: merge });
+    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: externalNamePatch, headers: mergePatchHeaders });
     t.equal(asExternalName.code, 200, asExternalName.text);
     t.match(
       statusOf(
@@ -259,8 +259,8 @@ t.test('objects', async (t) => {
     const createResponse = await call('POST', '/api/v1/nodes', { body: node });
     t.equal(createResponse.at('status.capacity.memory'), '1181116006400m');
     await call('DELETE', '/api/v1/nodes/n');
-    const owner = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
-    const metadata = { name: 'owned', ownerReferences: [owner('a'), owner('b')] };
+    const controllerRef = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
+    const metadata = { name: 'owned', ownerReferences: [controllerRef('a'), controllerRef('b')] };
     t.match(statusOf(await call('POST', configMapsPath, { body: { metadata } })), {
       code: 422,
       message: /Found "true" in references for K\/a and K\/b$/,
@@ -297,8 +297,8 @@ t.test('objects', async (t) => {
         { kind: 'ServiceAccount', secrets: [], imagePullSecrets: [] },
       ],
     ] as const;
-    for (const [path, intent] of cases) {
-      const body = { apiVersion: 'v1', metadata: { name: 'same', labels: {} }, ...intent };
+    for (const [path, appliedFields] of cases) {
+      const body = { apiVersion: 'v1', metadata: { name: 'same', labels: {} }, ...appliedFields };
       const apply = () => call('PATCH', `${path}/same`, { body, headers, query });
       const firstApply = await apply();
       t.equal(firstApply.code, 201, firstApply.text);
@@ -325,18 +325,18 @@ t.test('objects', async (t) => {
   });
 
   t.test('options of logs are checked before the kubelet gets the request', async (t) => {
-    const log = '/api/v1/namespaces/default/pods/none/log';
+    const logPath = '/api/v1/namespaces/default/pods/none/log';
     const requestLogs = async (query: Record<string, string>) => {
-      const response = await call('GET', log, { query });
+      const response = await call('GET', logPath, { query });
       return [response.code, response.at('message')];
     };
-    const invalid = (text: string) => [422, `PodLogOptions "none" is invalid: ${text}`];
+    const invalidOptionsError = (text: string) => [422, `PodLogOptions "none" is invalid: ${text}`];
     t.strictSame(
       await requestLogs({ limitBytes: '0' }),
-      invalid('limitBytes: Invalid value: 0: must be greater than 0'),
+      invalidOptionsError('limitBytes: Invalid value: 0: must be greater than 0'),
     );
     const tail = await requestLogs({ tailLines: '-1' });
-    t.strictSame(tail, invalid('tailLines: Invalid value: -1: must be greater than or equal to 0'));
+    t.strictSame(tail, invalidOptionsError('tailLines: Invalid value: -1: must be greater than or equal to 0'));
     const bothSinceResult = await requestLogs({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
     t.equal(bothSinceResult[0], 422);
     t.match(bothSinceResult[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
@@ -347,7 +347,7 @@ t.test('objects', async (t) => {
   t.test('a namespace keeps its finalizers until finalize removes them, and is then deleted', async (t) => {
     const path = '/api/v1/namespaces/passing';
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name: 'passing' } } });
-    const updated = await call('PATCH', path, { body: { spec: { finalizers: [] } }, headers: merge });
+    const updated = await call('PATCH', path, { body: { spec: { finalizers: [] } }, headers: mergePatchHeaders });
     t.strictSame(updated.at('spec.finalizers'), ['kubernetes']);
     t.equal((await call('DELETE', path)).at('status.phase'), 'Terminating');
     const finalizeRequest = { body: { metadata: { name: 'passing' }, spec: { finalizers: [] } } };

@@ -36,8 +36,8 @@ const applyBody = (data: object, extraMetadata: object = {}) => ({
   metadata: { name: 'a', ...extraMetadata },
   data,
 });
-const manager = { fieldManager: 'm' };
-const invalid = 'PatchOptions.meta.k8s.io "" is invalid: ';
+const managerQuery = { fieldManager: 'm' };
+const invalidOptionsPrefix = 'PatchOptions.meta.k8s.io "" is invalid: ';
 
 const patchCases: readonly PatchCase[] = [
   { name: 'a merge patch', type: 'merge', body: { data: { x: '1' } }, code: 200, data: { k: '1', x: '1' } },
@@ -53,7 +53,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'an apply of the same value',
     type: 'apply',
     body: applyBody({ k: '1' }),
-    query: manager,
+    query: managerQuery,
     code: 200,
     data: { k: '1' },
   },
@@ -61,7 +61,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'an apply of another key',
     type: 'apply',
     body: applyBody({ x: '1' }),
-    query: manager,
+    query: managerQuery,
     code: 200,
     data: { k: '1', x: '1' },
   },
@@ -69,7 +69,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'an apply that conflicts',
     type: 'apply',
     body: applyBody({ k: '2' }),
-    query: manager,
+    query: managerQuery,
     code: 409,
     message: /^Apply failed with 1 conflict: conflict with "unknown" using v1: \.data\.k$/,
   },
@@ -77,7 +77,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'by force',
     type: 'apply',
     body: applyBody({ k: '2' }),
-    query: { ...manager, force: 'true' },
+    query: { ...managerQuery, force: 'true' },
     code: 200,
     data: { k: '2' },
   },
@@ -85,7 +85,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'YAML',
     type: 'apply',
     body: 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  z: "3"\n',
-    query: manager,
+    query: managerQuery,
     code: 200,
     data: { k: '1', z: '3' },
   },
@@ -93,7 +93,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'an apply creates a missing object',
     type: 'apply',
     body: applyBody({ x: '1' }, { name: 'new' }),
-    query: manager,
+    query: managerQuery,
     objectName: 'new',
     code: 201,
   },
@@ -118,7 +118,7 @@ const patchCases: readonly PatchCase[] = [
     type: 'apply',
     body: applyBody({}),
     code: 422,
-    message: `${invalid}fieldManager: Required value: is required for apply patch`,
+    message: `${invalidOptionsPrefix}fieldManager: Required value: is required for apply patch`,
   },
   {
     name: 'force without apply',
@@ -126,7 +126,7 @@ const patchCases: readonly PatchCase[] = [
     body: {},
     query: { force: 'true' },
     code: 422,
-    message: `${invalid}force: Forbidden: may not be specified for non-apply patch`,
+    message: `${invalidOptionsPrefix}force: Forbidden: may not be specified for non-apply patch`,
   },
   {
     name: 'an unsupported dryRun value',
@@ -134,7 +134,7 @@ const patchCases: readonly PatchCase[] = [
     body: {},
     query: { dryRun: 'Some' },
     code: 422,
-    message: `${invalid}dryRun: Unsupported value: ["Some"]: supported values: "All"`,
+    message: `${invalidOptionsPrefix}dryRun: Unsupported value: ["Some"]: supported values: "All"`,
   },
   {
     name: 'a fieldManager with a control character',
@@ -158,7 +158,7 @@ const patchCases: readonly PatchCase[] = [
     body: {},
     query: { fieldValidation: 'strict' },
     code: 422,
-    message: `${invalid}fieldValidation: Unsupported value: "strict": supported values: "", "Ignore", "Strict", "Warn"`,
+    message: `${invalidOptionsPrefix}fieldValidation: Unsupported value: "strict": supported values: "", "Ignore", "Strict", "Warn"`,
   },
   {
     name: 'an unsupported patch type',
@@ -171,7 +171,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'managedFields in an apply',
     type: 'apply',
     body: applyBody({}, { managedFields: [{ manager: 'x' }] }),
-    query: manager,
+    query: managerQuery,
     code: 400,
     message: 'metadata.managedFields must be nil',
   },
@@ -193,7 +193,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'another kind',
     type: 'apply',
     body: { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } },
-    query: manager,
+    query: managerQuery,
     code: 400,
   },
   {
@@ -207,7 +207,7 @@ const patchCases: readonly PatchCase[] = [
     name: 'a stale resourceVersion in an apply',
     type: 'apply',
     body: applyBody({}, { resourceVersion: '1' }),
-    query: manager,
+    query: managerQuery,
     code: 409,
   },
   {
@@ -278,14 +278,14 @@ t.test(
       metadata: { name: 'p', labels: { a: 'b' } },
       spec: { containers: [{ name: 'c', image: 'i' }] },
     };
-    const made = await call('POST', '/api/v1/namespaces/default/pods', {
+    const createResponse = await call('POST', '/api/v1/namespaces/default/pods', {
       body,
       query: { fieldManager: 'kubectl-create' },
     });
-    const [entry] = pick(made.json, 'metadata.managedFields') as { manager: string; fieldsV1: object }[];
+    const [entry] = pick(createResponse.json, 'metadata.managedFields') as { manager: string; fieldsV1: object }[];
     t.equal(entry?.manager, 'kubectl-create');
     const fields = JSON.stringify(entry?.fieldsV1);
-    for (const owned of ['f:image', 'f:restartPolicy', 'f:labels', 'f:schedulerName']) t.match(fields, owned);
+    for (const ownedField of ['f:image', 'f:restartPolicy', 'f:labels', 'f:schedulerName']) t.match(fields, ownedField);
     for (const addedField of ['f:tolerations', 'f:serviceAccountName', 'f:priority', 'f:status'])
       t.notMatch(fields, addedField);
   },
@@ -298,7 +298,7 @@ t.test('without fieldManager, the beginning of the User-Agent names the manager'
   ] as const) {
     const body = { metadata: { generateName: 'agent-' }, data: { a: 'b' } };
     const headers = { 'user-agent': agent };
-    const made = await call('POST', '/api/v1/namespaces/default/configmaps', { body, headers });
-    t.match(made.at('metadata.managedFields'), [{ manager }]);
+    const createResponse = await call('POST', '/api/v1/namespaces/default/configmaps', { body, headers });
+    t.match(createResponse.at('metadata.managedFields'), [{ manager }]);
   }
 });

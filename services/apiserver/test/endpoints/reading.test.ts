@@ -25,11 +25,11 @@ type QueryBuilder = (revisions: Revisions) => Query;
 type ExpectedResult = readonly string[] | readonly [number, RegExp];
 
 const allNames = ['c1', 'c2', 'c3'];
-const match = (resourceVersionMatch: string, resourceVersion?: string): Query => ({
+const versionMatch = (resourceVersionMatch: string, resourceVersion?: string): Query => ({
   resourceVersionMatch,
   ...(resourceVersion === undefined ? {} : { resourceVersion }),
 });
-const invalid = (text: string): [number, RegExp] => [
+const invalidOptionsError = (text: string): [number, RegExp] => [
   422,
   new RegExp(`^ListOptions.meta.k8s.io "" is invalid: .*${text}`),
 ];
@@ -47,43 +47,43 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['limit as large as the list', () => ({ limit: '3' }), allNames],
   ['limit is ignored at resourceVersion 0', () => ({ limit: '2', resourceVersion: '0' }), allNames],
   ['limit at n lists exactly at n', ({ old }) => ({ limit: '5', resourceVersion: old }), ['c1', 'c2']],
-  ['limit, NotOlderThan', ({ old }) => ({ limit: '5', ...match('NotOlderThan', old) }), allNames],
-  ['limit 1, NotOlderThan', ({ old }) => ({ limit: '1', ...match('NotOlderThan', old) }), ['c1']],
-  ['Exact', ({ old }) => match('Exact', old), ['c1', 'c2']],
-  ['Exact now', ({ now }) => match('Exact', now), allNames],
-  ['Exact, limit', ({ old }) => ({ limit: '1', ...match('Exact', old) }), ['c1']],
-  ['NotOlderThan', ({ old }) => match('NotOlderThan', old), allNames],
-  ['NotOlderThan 0', () => match('NotOlderThan', '0'), allNames],
+  ['limit, NotOlderThan', ({ old }) => ({ limit: '5', ...versionMatch('NotOlderThan', old) }), allNames],
+  ['limit 1, NotOlderThan', ({ old }) => ({ limit: '1', ...versionMatch('NotOlderThan', old) }), ['c1']],
+  ['Exact', ({ old }) => versionMatch('Exact', old), ['c1', 'c2']],
+  ['Exact now', ({ now }) => versionMatch('Exact', now), allNames],
+  ['Exact, limit', ({ old }) => ({ limit: '1', ...versionMatch('Exact', old) }), ['c1']],
+  ['NotOlderThan', ({ old }) => versionMatch('NotOlderThan', old), allNames],
+  ['NotOlderThan 0', () => versionMatch('NotOlderThan', '0'), allNames],
   [
     'Exact 0',
-    () => match('Exact', '0'),
-    invalid('resourceVersionMatch "exact" is forbidden for resourceVersion "0"'),
+    () => versionMatch('Exact', '0'),
+    invalidOptionsError('resourceVersionMatch "exact" is forbidden for resourceVersion "0"'),
   ],
   [
     'Exact, unset',
-    () => match('Exact'),
-    invalid('resourceVersionMatch is forbidden unless resourceVersion is provided'),
+    () => versionMatch('Exact'),
+    invalidOptionsError('resourceVersionMatch is forbidden unless resourceVersion is provided'),
   ],
   [
     'NotOlderThan, unset',
-    () => match('NotOlderThan'),
-    invalid('forbidden unless resourceVersion is provided'),
+    () => versionMatch('NotOlderThan'),
+    invalidOptionsError('forbidden unless resourceVersion is provided'),
   ],
   [
     'an unknown match',
-    ({ old }) => match('Newest', old),
-    invalid(
+    ({ old }) => versionMatch('Newest', old),
+    invalidOptionsError(
       'resourceVersionMatch: Unsupported value: "Newest": supported values: "Exact", "NotOlderThan", ""',
     ),
   ],
   [
     'an unknown match without resourceVersion',
-    () => match('Newest'),
-    invalid('\\[resourceVersionMatch: Forbidden: .*, resourceVersionMatch: Unsupported value'),
+    () => versionMatch('Newest'),
+    invalidOptionsError('\\[resourceVersionMatch: Forbidden: .*, resourceVersionMatch: Unsupported value'),
   ],
   [
     'Exact in the future',
-    ({ future }) => match('Exact', future),
+    ({ future }) => versionMatch('Exact', future),
     [504, /^Timeout: Too large resource version: \d+, current: \d+$/],
   ],
   [
@@ -104,7 +104,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   [
     'sendInitialEvents',
     () => ({ sendInitialEvents: 'true' }),
-    invalid('sendInitialEvents: Forbidden: sendInitialEvents is forbidden for list'),
+    invalidOptionsError('sendInitialEvents: Forbidden: sendInitialEvents is forbidden for list'),
   ],
   ['continue', (r) => ({ continue: r.continue }), ['c2', 'c3']],
   ['continue, limit', (r) => ({ continue: r.continue, limit: '1' }), ['c2']],
@@ -116,8 +116,8 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ],
   [
     'continue, match',
-    (r) => ({ continue: r.continue, ...match('Exact', r.now) }),
-    invalid('resourceVersionMatch is forbidden when continue is provided'),
+    (r) => ({ continue: r.continue, ...versionMatch('Exact', r.now) }),
+    invalidOptionsError('resourceVersionMatch is forbidden when continue is provided'),
   ],
   [
     'a malformed continue token',
@@ -148,7 +148,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['labels, limit', () => ({ labelSelector: 'odd', limit: '1' }), ['c1']],
   [
     'labels, Exact, limit',
-    ({ now }) => ({ labelSelector: 'odd', limit: '2', ...match('Exact', now) }),
+    ({ now }) => ({ labelSelector: 'odd', limit: '2', ...versionMatch('Exact', now) }),
     ['c1', 'c3'],
   ],
   ['labels, continue', (r) => ({ labelSelector: 'odd', continue: r.continue }), ['c3']],
@@ -187,46 +187,46 @@ const watches: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ],
   [
     'initial events',
-    () => ({ sendInitialEvents: 'true', allowWatchBookmarks: 'true', ...match('NotOlderThan') }),
+    () => ({ sendInitialEvents: 'true', allowWatchBookmarks: 'true', ...versionMatch('NotOlderThan') }),
     ['ADDED c1', 'ADDED c2', 'ADDED c3', 'BOOKMARK end', 'BOOKMARK'],
   ],
   [
     'initial events not older than n',
-    ({ old }) => ({ sendInitialEvents: 'true', allowWatchBookmarks: 'true', ...match('NotOlderThan', old) }),
+    ({ old }) => ({ sendInitialEvents: 'true', allowWatchBookmarks: 'true', ...versionMatch('NotOlderThan', old) }),
     ['ADDED c1', 'ADDED c2', 'ADDED c3', 'BOOKMARK end', 'BOOKMARK'],
   ],
   [
     'initial events without bookmarks',
-    () => ({ sendInitialEvents: 'true', ...match('NotOlderThan') }),
+    () => ({ sendInitialEvents: 'true', ...versionMatch('NotOlderThan') }),
     ['ADDED c1', 'ADDED c2', 'ADDED c3'],
   ],
-  ['no initial events', () => ({ sendInitialEvents: 'false', ...match('NotOlderThan') }), []],
+  ['no initial events', () => ({ sendInitialEvents: 'false', ...versionMatch('NotOlderThan') }), []],
   [
     'no initial events, n',
-    ({ old }) => ({ sendInitialEvents: 'false', ...match('NotOlderThan', old) }),
+    ({ old }) => ({ sendInitialEvents: 'false', ...versionMatch('NotOlderThan', old) }),
     ['ADDED c3'],
   ],
   [
     'initial events in the future',
-    ({ future }) => ({ sendInitialEvents: 'true', ...match('NotOlderThan', future) }),
+    ({ future }) => ({ sendInitialEvents: 'true', ...versionMatch('NotOlderThan', future) }),
     ['ERROR 504 Timeout'],
   ],
   [
     'initial events, no match',
     () => ({ sendInitialEvents: 'true' }),
-    invalid(
+    invalidOptionsError(
       'resourceVersionMatch: Forbidden: sendInitialEvents requires setting resourceVersionMatch to NotOlderThan',
     ),
   ],
   [
     'resourceVersionMatch without sendInitialEvents',
-    ({ old }) => match('NotOlderThan', old),
-    invalid('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'),
+    ({ old }) => versionMatch('NotOlderThan', old),
+    invalidOptionsError('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'),
   ],
   [
     'Exact',
-    ({ old }) => ({ sendInitialEvents: 'true', ...match('Exact', old) }),
-    invalid('Unsupported value: "Exact": supported values: "NotOlderThan"'),
+    ({ old }) => ({ sendInitialEvents: 'true', ...versionMatch('Exact', old) }),
+    invalidOptionsError('Unsupported value: "Exact": supported values: "NotOlderThan"'),
   ],
   ['no number', () => ({ resourceVersion: 'x' }), [400, /invalid syntax/]],
   ['labels', () => ({ labelSelector: 'odd' }), ['ADDED c1', 'ADDED c3']],
@@ -240,7 +240,7 @@ function isFailure(expected: ExpectedResult | number): expected is readonly [num
   return typeof expected !== 'number' && expected[1] instanceof RegExp;
 }
 
-function items(response: ApiResult, key = 'items'): readonly unknown[] {
+function itemsOf(response: ApiResult, key = 'items'): readonly unknown[] {
   const found = response.at(key);
   return Array.isArray(found) ? found : [];
 }
@@ -301,7 +301,7 @@ t.test('reading', async (t) => {
         t.match(response.at('message'), expected[1]);
       } else
         t.strictSame(
-          items(response).map((item) => pick(item, 'metadata.name')),
+          itemsOf(response).map((item) => pick(item, 'metadata.name')),
           expected,
         );
     });
@@ -362,14 +362,14 @@ t.test('reading', async (t) => {
   });
 
   t.test('formats: tables with or without objects, metadata only, YAML, indented', async (t) => {
-    const kindsOf = async (includeObject: string, accept = tableOf('v1')) =>
-      items(await call('GET', configMapsPath, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
+    const listRowKinds = async (includeObject: string, accept = tableOf('v1')) =>
+      itemsOf(await call('GET', configMapsPath, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
         pick(row, 'object.kind'),
       );
-    t.strictSame(await kindsOf('None'), [undefined, undefined, undefined]);
-    t.strictSame(await kindsOf(''), Array(3).fill('PartialObjectMetadata'));
-    t.strictSame(await kindsOf('Metadata'), Array(3).fill('PartialObjectMetadata'));
-    t.strictSame(await kindsOf('Object'), Array(3).fill('ConfigMap'));
+    t.strictSame(await listRowKinds('None'), [undefined, undefined, undefined]);
+    t.strictSame(await listRowKinds(''), Array(3).fill('PartialObjectMetadata'));
+    t.strictSame(await listRowKinds('Metadata'), Array(3).fill('PartialObjectMetadata'));
+    t.strictSame(await listRowKinds('Object'), Array(3).fill('ConfigMap'));
     const wrong = await call('GET', configMapsPath, {
       headers: { accept: tableOf('v1') },
       query: { includeObject: 'All' },
@@ -395,11 +395,11 @@ t.test('reading', async (t) => {
       preferred.text,
       /^apiVersion: v1\nitems:\n- data:\n[\s\S]*\nkind: ConfigMapList\nmetadata:\n {2}resourceVersion: "\d+"\n$/,
     );
-    const none = await call('GET', configMapsPath, {
+    const emptyYamlList = await call('GET', configMapsPath, {
       headers: { accept: 'application/yaml' },
       query: { labelSelector: 'none' },
     });
-    t.match(none.text, /^apiVersion: v1\nitems: \[\]\nkind: ConfigMapList\n/);
+    t.match(emptyYamlList.text, /^apiVersion: v1\nitems: \[\]\nkind: ConfigMapList\n/);
     const queries: readonly Query[] = [{}, { labelSelector: 'none' }];
     for (const query of queries) {
       const plain = await call('GET', configMapsPath, { query });
@@ -424,9 +424,9 @@ t.test('reading', async (t) => {
       await call('POST', '/api/v1/namespaces/default/secrets', {
         body: { metadata: { name }, stringData: { big } },
       });
-    const listed = await call('GET', '/api/v1/namespaces/default/secrets');
+    const secretList = await call('GET', '/api/v1/namespaces/default/secrets');
     t.strictSame(
-      items(listed).map((item) => pick(item, 'metadata.name')),
+      itemsOf(secretList).map((item) => pick(item, 'metadata.name')),
       ['l1', 'l2', 'l3', 'l4'],
     );
     const formatHeaders: readonly Query[] = [

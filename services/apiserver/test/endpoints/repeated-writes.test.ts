@@ -16,7 +16,7 @@ t.test('repeated and concurrent writes', async (t) => {
     });
 
   await t.test('an equal quantity from a second manager conflicts unless it is canonical', async (t) => {
-    const limit = async (manager: string, cpu: unknown) => {
+    const applyCpuLimit = async (manager: string, cpu: unknown) => {
       const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
       return (
         await apply(manager, `${namespacePath}/podtemplates`, {
@@ -26,7 +26,7 @@ t.test('repeated and concurrent writes', async (t) => {
       ).code;
     };
     t.strictSame(
-      [await limit('a', 0.5), await limit('a', 0.5), await limit('b', 0.5), await limit('b', '500m')],
+      [await applyCpuLimit('a', 0.5), await applyCpuLimit('a', 0.5), await applyCpuLimit('b', 0.5), await applyCpuLimit('b', '500m')],
       [201, 200, 409, 200],
     );
   });

@@ -6,9 +6,9 @@ import t from 'tap';
 import { commonNameAttribute, createCsr } from '../auth/certificate-requests.js';
 import { type ApiResult, pick, readyServer } from '../harness.js';
 
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
-const jobs = '/apis/batch/v1/namespaces/default/jobs';
+const jobsPath = '/apis/batch/v1/namespaces/default/jobs';
 const jobTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const hpasPath = (version: string) =>
   `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
@@ -102,10 +102,10 @@ t.test('the API surface', async (t) => {
     });
     t.equal(v2.at('spec.targetCPUUtilizationPercentage'), undefined);
     const behavior = { scaleDown: { stabilizationWindowSeconds: 7 } };
-    await call('PATCH', `${hpasPath('v2')}/h`, { body: { spec: { behavior } }, headers: merge });
+    await call('PATCH', `${hpasPath('v2')}/h`, { body: { spec: { behavior } }, headers: mergePatchHeaders });
     const patched = await call('PATCH', `${hpasPath('v1')}/h`, {
       body: { spec: { maxReplicas: 4 } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.match(patched.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
     const updatedHpa = await call('GET', `${hpasPath('v2')}/h`);
@@ -135,7 +135,7 @@ t.test('the API surface', async (t) => {
   });
 
   t.test('a Job selects its pods by its uid, and orphans them by default when it is deleted', async (t) => {
-    const createResponse = await call('POST', jobs, {
+    const createResponse = await call('POST', jobsPath, {
       body: { metadata: { name: 'j' }, spec: { template: jobTemplate } },
     });
     const uid = createResponse.at('metadata.uid');
@@ -147,16 +147,16 @@ t.test('the API surface', async (t) => {
       'job-name': 'j',
     });
     t.match(createResponse.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
-    const templatePatch = await call('PATCH', `${jobs}/j`, {
+    const templatePatch = await call('PATCH', `${jobsPath}/j`, {
       body: { spec: { template: { spec: { schedulerName: 'x' } } } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.match(codeAndMessage(templatePatch), [422, /spec.template: Invalid value: .*: field is immutable/]);
-    const deleteResponse = await call('DELETE', `${jobs}/j`);
+    const deleteResponse = await call('DELETE', `${jobsPath}/j`);
     t.strictSame(deleteResponse.at('metadata.finalizers'), ['orphan']);
-    const manual = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
-    const manualJob = await call('POST', jobs, {
-      body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },
+    const manualSpec = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
+    const manualJob = await call('POST', jobsPath, {
+      body: { metadata: { name: 'k' }, spec: { ...manualSpec, selector: { matchLabels: { a: 'b' } } } },
     });
     t.strictSame(manualJob.at('spec.selector'), { matchLabels: { a: 'b' } });
   });
@@ -184,14 +184,14 @@ t.test('the API surface', async (t) => {
     t.match(put.at('status'), { conditions, certificate: undefined });
     t.match(put.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
     const patch = { metadata: { annotations: { by: 'hand' } } };
-    const noted = await call('PATCH', `${path}/c/approval`, { body: patch, headers: merge });
-    t.strictSame(noted.at('metadata.annotations'), { by: 'hand' });
-    t.strictSame(noted.at('status'), put.at('status'));
-    const issued = await call('PATCH', `${path}/c/status`, {
+    const annotatedCsr = await call('PATCH', `${path}/c/approval`, { body: patch, headers: mergePatchHeaders });
+    t.strictSame(annotatedCsr.at('metadata.annotations'), { by: 'hand' });
+    t.strictSame(annotatedCsr.at('status'), put.at('status'));
+    const issuedCsr = await call('PATCH', `${path}/c/status`, {
       body: { status: { certificate } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
-    t.match(issued.at('status'), { conditions: [approvedCondition], certificate });
+    t.match(issuedCsr.at('status'), { conditions: [approvedCondition], certificate });
     t.match(
       (await call('GET', path, { query: { fieldSelector: 'spec.signerName=example.com/s' } })).at(
         'items.0.metadata.name',
@@ -221,7 +221,7 @@ t.test('the API surface', async (t) => {
         await call('POST', path, { body: { metadata: { name: 's' }, spec } });
         const scaled = await call('PATCH', `${path}/s/scale`, {
           body: { spec: { replicas: 4 } },
-          headers: merge,
+          headers: mergePatchHeaders,
         });
         t.match(scaled.json, { kind: 'Scale', spec: { replicas: 4 }, status: { selector: query } });
         t.match((await call('GET', `${path}/s`)).json, {
@@ -250,7 +250,7 @@ t.test('the API surface', async (t) => {
     const versions = [version('v1', false), version('v2', true)];
     const updatedCrd = await call('PATCH', `${path}/things.example.com`, {
       body: { spec: { versions } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.strictSame(updatedCrd.at('status.storedVersions'), ['v1', 'v2']);
     t.equal(updatedCrd.at('metadata.generation'), 2);
@@ -265,15 +265,15 @@ t.test('the API surface', async (t) => {
         })
       ).at('status.allowed');
     t.strictSame([await isAllowed('jane', []), await isAllowed('jane', ['system:masters'])], [false, true]);
-    const local = (namespace: string) =>
+    const reviewInNamespace = (namespace: string) =>
       call('POST', `/apis/authorization.k8s.io/v1/namespaces/${namespace}/localsubjectaccessreviews`, {
         body: { spec: { user: 'x', resourceAttributes: attributes } },
       });
-    t.equal((await local('default')).at('status.allowed'), false);
-    t.equal((await local('kube-system')).code, 422);
-    const nobody = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
+    t.equal((await reviewInNamespace('default')).at('status.allowed'), false);
+    t.equal((await reviewInNamespace('kube-system')).code, 422);
+    const withoutSubject = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
       body: { spec: {} },
     });
-    t.match(codeAndMessage(nobody), [422, /at least one of user or group must be specified/]);
+    t.match(codeAndMessage(withoutSubject), [422, /at least one of user or group must be specified/]);
   });
 });

@@ -19,10 +19,10 @@ t.test('creating an object with a trace annotation adds a child span to the anno
     });
   await createConfigMap();
   const spans = telemetry.tracer.spans(traceId);
-  const namesBelow = (id?: string) =>
+  const childSpanNames = (id?: string) =>
     spans.filter((span) => span.parentSpanId === id).map(({ name }) => name);
-  t.strictSame(namesBelow(annotatedSpanId), ['create configmaps']);
-  t.match(namesBelow(spans.find(({ name }) => name === 'create configmaps')?.spanId), ['admission mutate']);
+  t.strictSame(childSpanNames(annotatedSpanId), ['create configmaps']);
+  t.match(childSpanNames(spans.find(({ name }) => name === 'create configmaps')?.spanId), ['admission mutate']);
   await createConfigMap();
   t.match(
     telemetry.tracer.spans(traceId).findLast(({ name }) => name === 'create configmaps')?.error,

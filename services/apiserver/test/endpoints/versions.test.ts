@@ -10,7 +10,7 @@ import {
 import { samples } from '../samples.js';
 
 const namespacePath = '/api/v1/namespaces/default';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const containers = [{ name: 'c', image: 'i' }];
 
 t.test('apiservers behave like the Kubernetes version that they are configured with', async (t) => {
@@ -61,8 +61,8 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     t.match(await createPod('unknown', alphaSpec, warning), [/unknown field/, 'none', 'none']);
     t.strictSame(await createPod('dropped', alphaSpec, bodyIncludes('gang')), [false, false, false]);
     t.match(await createPod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
-    const inert = { nodeAllocatableUpdatePeriodSeconds: 10 };
-    t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
+    const noEffectSpec = { nodeAllocatableUpdatePeriodSeconds: 10 };
+    t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', noEffectSpec, warning), [
       'none',
       /no effect/,
       /no effect/,
@@ -82,16 +82,16 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       ),
       [/^201 .*non-standard/, /^422/, /^201 .*non-standard.*deprecated/],
     );
-    const jobs = '/apis/batch/v1/namespaces/default/jobs';
+    const jobsPath = '/apis/batch/v1/namespaces/default/jobs';
     await createOnAll(
-      jobs,
+      jobsPath,
       'a',
       { suspend: true, template: { spec: { containers, restartPolicy: 'Never' } } },
       codeOf,
     );
     const patchJobContainer = (overrides: object) =>
-      requestAll('PATCH', `${jobs}/a`, codeOf, {
-        headers: merge,
+      requestAll('PATCH', `${jobsPath}/a`, codeOf, {
+        headers: mergePatchHeaders,
         body: { spec: { template: { spec: { containers: [{ ...containers[0], ...overrides }] } } } },
       });
     t.strictSame(await patchJobContainer({ resources: { requests: { cpu: '1' } } }), [422, 200, 200]);
@@ -108,7 +108,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
     const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
-    await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, { headers: merge, body: { status } });
+    await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, { headers: mergePatchHeaders, body: { status } });
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
     const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
     t.strictSame(kernelCells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
@@ -141,12 +141,12 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
 t.test('a store can be upgraded to a newer Kubernetes version, but not downgraded', async (t) => {
   const oldServer = await startServerWithVersion(parseVersion('1.34'));
-  const made = await oldServer.call('POST', `${namespacePath}/pods`, {
+  const createdPod = await oldServer.call('POST', `${namespacePath}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },
   });
   const upgraded = await startServerWithVersion(parseVersion('1.37'), oldServer.store);
-  const lower = await startServer(oldServer.store);
-  t.teardown(() => Promise.all([oldServer, upgraded, lower].map((server) => server.stop())));
-  t.strictSame((await upgraded.call('PUT', `${namespacePath}/pods/a`, { body: made.json })).json, made.json);
-  t.match((await lower.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
+  const downgradedServer = await startServer(oldServer.store);
+  t.teardown(() => Promise.all([oldServer, upgraded, downgradedServer].map((server) => server.stop())));
+  t.strictSame((await upgraded.call('PUT', `${namespacePath}/pods/a`, { body: createdPod.json })).json, createdPod.json);
+  t.match((await downgradedServer.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
 });

@@ -6,10 +6,10 @@ import t from 'tap';
 import { watchSelection } from '../../src/endpoints/watch-selection.js';
 
 const scope = { namespace: 'shop', name: '' };
-const labelled = (selector: string) => ({ query: { labelSelector: [selector] } });
+const withLabelSelector = (selector: string) => ({ query: { labelSelector: [selector] } });
 
 t.test('watches share a cached filter only if their kind, scope and selectors are equal', async (t) => {
-  const watchRequest = labelled('metadata.name=web');
+  const watchRequest = withLabelSelector('metadata.name=web');
   const firstFilter = watchSelection(podKind, scope, watchRequest);
   t.equal(watchSelection(podKind, scope, { query: { watch: ['1'], ...watchRequest.query } }), firstFilter);
   t.not(watchSelection(configMapKind, scope, watchRequest), firstFilter);
@@ -19,10 +19,10 @@ t.test('watches share a cached filter only if their kind, scope and selectors ar
 });
 
 t.test('old filters are evicted from the cache, and long selectors are not cached', async (t) => {
-  const select = (selector: string) => watchSelection(podKind, scope, labelled(selector));
+  const select = (selector: string) => watchSelection(podKind, scope, withLabelSelector(selector));
   const firstFilter = select('app');
   for (let n = 0; n < 100; n += 1) select(`app=${n}`);
   t.not(select('app'), firstFilter);
-  const long = `app in (${'web,'.repeat(200)}db)`;
-  t.not(select(long), select(long));
+  const longSelector = `app in (${'web,'.repeat(200)}db)`;
+  t.not(select(longSelector), select(longSelector));
 });

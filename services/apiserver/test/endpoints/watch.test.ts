@@ -2,7 +2,7 @@ import t from 'tap';
 import { eventually, pick, readyServer } from '../harness.js';
 import { configMapsPath, startWatch } from '../watching.js';
 
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
 t.test('lists and watches', async (t) => {
   const server = await readyServer();
@@ -10,8 +10,8 @@ t.test('lists and watches', async (t) => {
   const { call, store } = server;
   const createConfigMap = (name: string, labels: object = {}) =>
     call('POST', configMapsPath, { body: { metadata: { name, labels } } });
-  const label = (name: string, labels: object) =>
-    call('PATCH', `${configMapsPath}/${name}`, { body: { metadata: { labels } }, headers: merge });
+  const setLabels = (name: string, labels: object) =>
+    call('PATCH', `${configMapsPath}/${name}`, { body: { metadata: { labels } }, headers: mergePatchHeaders });
   const revisionOf = async () => String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
   t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
@@ -26,13 +26,13 @@ t.test('lists and watches', async (t) => {
     t.equal(secondPage.at('items.1'), undefined);
     t.equal(secondPage.at('metadata.resourceVersion'), firstPage.at('metadata.resourceVersion'));
     await store.compact(await store.revision());
-    const late = await call('GET', configMapsPath, { query: { limit: '2', continue: token } });
-    t.match(late.json, {
+    const expiredPage = await call('GET', configMapsPath, { query: { limit: '2', continue: token } });
+    t.match(expiredPage.json, {
       code: 410,
       reason: 'Expired',
       message: /^The provided continue parameter is too old/,
     });
-    const newToken = String(late.at('metadata.continue'));
+    const newToken = String(expiredPage.at('metadata.continue'));
     const remainingPage = await call('GET', configMapsPath, { query: { limit: '2', continue: newToken } });
     t.equal(remainingPage.code, 200, 'the new token continues at the latest revision');
     t.equal(remainingPage.at('items.0.metadata.name'), 'd');
@@ -62,15 +62,15 @@ t.test('lists and watches', async (t) => {
 
   t.test('a watch continues after a list without a gap, with the trace of each write', async (t) => {
     const resourceVersion = await revisionOf();
-    const made = await createConfigMap('w1');
+    const createResponse = await createConfigMap('w1');
     const watch = await startWatch(server, { resourceVersion });
-    await label('w1', { x: 'y' });
-    const labelled = await call('GET', `${configMapsPath}/w1`);
+    await setLabels('w1', { x: 'y' });
+    const labelledObject = await call('GET', `${configMapsPath}/w1`);
     await call('DELETE', `${configMapsPath}/w1`);
     await eventually('three events', () => watch.events.length >= 3);
     t.strictSame(watch.summaries(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
-    t.strictSame(watch.events[1]?.object, labelled.json);
-    t.equal(watch.traces[0], store.keepsTraces ? made.headers.traceparent : undefined);
+    t.strictSame(watch.events[1]?.object, labelledObject.json);
+    t.equal(watch.traces[0], store.keepsTraces ? createResponse.headers.traceparent : undefined);
     watch.stop();
     await watch.finished;
   });
@@ -82,8 +82,8 @@ t.test('lists and watches', async (t) => {
       const resourceVersion = await revisionOf();
       const watch = await startWatch(server, { resourceVersion, labelSelector: 'tier=x' });
       await createConfigMap('unseen');
-      await label('s1', { tier: 'y' });
-      await label('s1', { tier: 'x' });
+      await setLabels('s1', { tier: 'y' });
+      await setLabels('s1', { tier: 'x' });
       await call('DELETE', `${configMapsPath}/s1`);
       await eventually('three events', () => watch.events.length >= 3);
       t.strictSame(watch.summaries(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);

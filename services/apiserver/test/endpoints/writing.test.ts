@@ -3,9 +3,9 @@ import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const podsPath = `${v1}/pods`;
-const maps = `${v1}/configmaps`;
-const merge = { 'content-type': 'application/merge-patch+json' };
-const json = { 'content-type': 'application/json-patch+json' };
+const configMapsPath = `${v1}/configmaps`;
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
+const jsonPatchHeaders = { 'content-type': 'application/json-patch+json' };
 const dryRunAll = { dryRun: 'All' };
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const makePod = (name: string, containerFields: object = {}, labels: object = {}) => ({
@@ -26,34 +26,34 @@ t.test('writing', async (t) => {
   };
 
   t.test('a dry run writes nothing', async (t) => {
-    await create(maps, { metadata: { name: 'kept' }, data: { a: '1' } });
+    await create(configMapsPath, { metadata: { name: 'kept' }, data: { a: '1' } });
     await create(podsPath, makePod('kept'));
     const readState = async () => [
-      (await call('GET', `${maps}/kept`)).text,
+      (await call('GET', `${configMapsPath}/kept`)).text,
       (await call('GET', `${podsPath}/kept`)).text,
-      (await call('GET', maps)).at('items.length'),
+      (await call('GET', configMapsPath)).at('items.length'),
     ];
     const initialState = await readState();
     const body = { metadata: { name: 'new' }, data: {} };
-    t.equal((await call('POST', maps, { body, query: dryRunAll })).code, 201);
+    t.equal((await call('POST', configMapsPath, { body, query: dryRunAll })).code, 201);
     t.equal(
-      (await call('PUT', `${maps}/kept`, { body: { metadata: { name: 'kept' } }, query: dryRunAll })).code,
+      (await call('PUT', `${configMapsPath}/kept`, { body: { metadata: { name: 'kept' } }, query: dryRunAll })).code,
       200,
     );
     const patch = { data: { a: '2' } };
-    const patched = await call('PATCH', `${maps}/kept`, { body: patch, headers: merge, query: dryRunAll });
+    const patched = await call('PATCH', `${configMapsPath}/kept`, { body: patch, headers: mergePatchHeaders, query: dryRunAll });
     t.match(patched.json, patch, 'the response shows the patched object');
     const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
-    const intent = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { b: '1' } };
+    const applyConfiguration = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { b: '1' } };
     const query = { ...dryRunAll, fieldManager: 'm' };
-    t.equal((await call('PATCH', `${maps}/kept`, { body: intent, headers: applyHeaders, query })).code, 200);
-    t.equal((await call('DELETE', `${maps}/kept`, { query: dryRunAll })).code, 200);
+    t.equal((await call('PATCH', `${configMapsPath}/kept`, { body: applyConfiguration, headers: applyHeaders, query })).code, 200);
+    t.equal((await call('DELETE', `${configMapsPath}/kept`, { query: dryRunAll })).code, 200);
     t.equal(
-      (await call('DELETE', `${maps}/kept`, { body: { dryRun: ['All'] } })).code,
+      (await call('DELETE', `${configMapsPath}/kept`, { body: { dryRun: ['All'] } })).code,
       200,
       'dryRun in the body',
     );
-    t.equal((await call('DELETE', maps, { body: { dryRun: ['All'] } })).code, 200);
+    t.equal((await call('DELETE', configMapsPath, { body: { dryRun: ['All'] } })).code, 200);
     const binding = { metadata: { name: 'kept' }, target: { kind: 'Node', name: 'n' } };
     t.equal((await call('POST', `${podsPath}/kept/binding`, { body: binding, query: dryRunAll })).code, 201);
     t.equal(
@@ -67,7 +67,7 @@ t.test('writing', async (t) => {
     );
     const status = { status: { phase: 'Running' } };
     t.equal(
-      (await call('PATCH', `${podsPath}/kept/status`, { body: status, headers: merge, query: dryRunAll })).code,
+      (await call('PATCH', `${podsPath}/kept/status`, { body: status, headers: mergePatchHeaders, query: dryRunAll })).code,
       200,
     );
     t.strictSame(await readState(), initialState);
@@ -82,15 +82,15 @@ t.test('writing', async (t) => {
       'the port was not allocated',
     );
     t.match(
-      codeAndMessage(await call('POST', maps, { body, query: { dryRun: 'Some' } })),
+      codeAndMessage(await call('POST', configMapsPath, { body, query: { dryRun: 'Some' } })),
       /^422 CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: \["Some"\]: supported values: "All"$/,
     );
   });
 
   t.test('a write with a failed UID or resourceVersion precondition gets 409', async (t) => {
-    const created = await create(maps, { metadata: { name: 'p' } });
+    const created = await create(configMapsPath, { metadata: { name: 'p' } });
     const uid = created.at('metadata.uid');
-    const deleteWith = (preconditions: object) => call('DELETE', `${maps}/p`, { body: { preconditions } });
+    const deleteWith = (preconditions: object) => call('DELETE', `${configMapsPath}/p`, { body: { preconditions } });
     t.equal(
       codeAndMessage(await deleteWith({ uid: 'other' })),
       '409 Operation cannot be fulfilled on ConfigMap "p": the UID in the precondition (other) does not match ' +
@@ -102,44 +102,44 @@ t.test('writing', async (t) => {
     );
     t.match(
       codeAndMessage(
-        await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p', resourceVersion: '1' } } }),
+        await call('PUT', `${configMapsPath}/p`, { body: { metadata: { name: 'p', resourceVersion: '1' } } }),
       ),
       /^409 .*the object has been modified; please apply your changes to the latest version and try again$/,
     );
     t.match(
-      codeAndMessage(await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p', uid: 'other' } } })),
+      codeAndMessage(await call('PUT', `${configMapsPath}/p`, { body: { metadata: { name: 'p', uid: 'other' } } })),
       /^409 .*UID in precondition: other/,
     );
     t.equal(
-      (await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p' } } })).code,
+      (await call('PUT', `${configMapsPath}/p`, { body: { metadata: { name: 'p' } } })).code,
       200,
       'without a version the last writer wins',
     );
     const unversioned = { metadata: { name: 'p', resourceVersion: '0' } };
-    t.equal((await call('PUT', `${maps}/p`, { body: unversioned })).code, 200, 'version 0 matches any');
+    t.equal((await call('PUT', `${configMapsPath}/p`, { body: unversioned })).code, 200, 'version 0 matches any');
   });
 
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {
-    await create(maps, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
-    const deleteResponse = await call('DELETE', `${maps}/f`, { body: { propagationPolicy: 'Foreground' } });
+    await create(configMapsPath, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
+    const deleteResponse = await call('DELETE', `${configMapsPath}/f`, { body: { propagationPolicy: 'Foreground' } });
     t.strictSame(deleteResponse.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
     t.match(deleteResponse.at('metadata.deletionTimestamp'), /Z$/);
     t.equal(deleteResponse.at('metadata.deletionGracePeriodSeconds'), 0);
     const addFinalizerPatch = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
     t.match(
-      codeAndMessage(await call('PATCH', `${maps}/f`, { body: addFinalizerPatch, headers: merge })),
+      codeAndMessage(await call('PATCH', `${configMapsPath}/f`, { body: addFinalizerPatch, headers: mergePatchHeaders })),
       /^422 .*no new finalizers can be added if the object is being deleted, found new finalizers \[\]string\{"e.com\/y"\}/,
     );
-    await call('PATCH', `${maps}/f`, { body: { metadata: { finalizers: null } }, headers: merge });
-    t.equal((await call('GET', `${maps}/f`)).code, 404);
-    await create(maps, { metadata: { name: 'o' } });
-    const orphaned = await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Orphan' } });
-    t.strictSame(orphaned.at('metadata.finalizers'), ['orphan']);
-    await create(maps, { metadata: { name: 'older' } });
-    const older = await call('DELETE', `${maps}/older`, { body: { orphanDependents: true } });
-    t.strictSame(older.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
+    await call('PATCH', `${configMapsPath}/f`, { body: { metadata: { finalizers: null } }, headers: mergePatchHeaders });
+    t.equal((await call('GET', `${configMapsPath}/f`)).code, 404);
+    await create(configMapsPath, { metadata: { name: 'o' } });
+    const orphanResponse = await call('DELETE', `${configMapsPath}/o`, { query: { propagationPolicy: 'Orphan' } });
+    t.strictSame(orphanResponse.at('metadata.finalizers'), ['orphan']);
+    await create(configMapsPath, { metadata: { name: 'older' } });
+    const legacyOptionResponse = await call('DELETE', `${configMapsPath}/older`, { body: { orphanDependents: true } });
+    t.strictSame(legacyOptionResponse.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
     t.match(
-      codeAndMessage(await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Maybe' } })),
+      codeAndMessage(await call('DELETE', `${configMapsPath}/o`, { query: { propagationPolicy: 'Maybe' } })),
       /propagationPolicy: Unsupported value: "Maybe"/,
     );
   });
@@ -160,14 +160,14 @@ t.test('writing', async (t) => {
     t.equal(terminating.at('metadata.deletionGracePeriodSeconds'), 30);
     const sooner = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '5' } });
     t.equal(sooner.at('metadata.deletionGracePeriodSeconds'), 5);
-    const later = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '50' } });
-    t.equal(later.at('metadata.deletionGracePeriodSeconds'), 5, 'the grace period cannot be extended');
+    const longerGraceResponse = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '50' } });
+    t.equal(longerGraceResponse.at('metadata.deletionGracePeriodSeconds'), 5, 'the grace period cannot be extended');
     t.equal((await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '0' } })).code, 200);
     t.equal((await call('GET', `${podsPath}/bound`)).code, 404);
-    for (const color of ['red', 'blue']) await create(maps, { metadata: { name: color, labels: { color } } });
-    await call('DELETE', maps, { query: { labelSelector: 'color=red' } });
-    t.equal((await call('GET', `${maps}/red`)).code, 404);
-    t.equal((await call('GET', `${maps}/blue`)).code, 200);
+    for (const color of ['red', 'blue']) await create(configMapsPath, { metadata: { name: color, labels: { color } } });
+    await call('DELETE', configMapsPath, { query: { labelSelector: 'color=red' } });
+    t.equal((await call('GET', `${configMapsPath}/red`)).code, 404);
+    t.equal((await call('GET', `${configMapsPath}/blue`)).code, 200);
   });
 
   t.test('generation counts changes of the spec, managedFields name the manager', async (t) => {
@@ -178,27 +178,27 @@ t.test('writing', async (t) => {
       spec: { selector: { matchLabels: { a: 'b' } }, template },
     });
     t.equal(created.at('metadata.generation'), 1);
-    const labelled = await call('PATCH', `${path}/d`, {
+    const labelResponse = await call('PATCH', `${path}/d`, {
       body: { metadata: { labels: { x: 'y' } } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
-    t.equal(labelled.at('metadata.generation'), 1);
+    t.equal(labelResponse.at('metadata.generation'), 1);
     const body = { metadata: { annotations: { a: 'b' } }, status: { observedGeneration: 1 } };
     const status = await call('PATCH', `${path}/d/status`, {
       body,
-      headers: merge,
+      headers: mergePatchHeaders,
       query: { fieldManager: 'controller' },
     });
     t.equal(status.at('metadata.generation'), 1);
     t.strictSame(status.at('metadata.annotations'), { a: 'b' }, 'a status write can change annotations');
     const scaled = await call('PATCH', `${path}/d/scale`, {
       body: { spec: { replicas: 3 } },
-      headers: merge,
+      headers: mergePatchHeaders,
     });
     t.equal(scaled.at('spec.replicas'), 3);
-    const now = await call('GET', `${path}/d`);
-    t.equal(now.at('metadata.generation'), 2);
-    const fields = now.at('metadata.managedFields');
+    const currentDeployment = await call('GET', `${path}/d`);
+    t.equal(currentDeployment.at('metadata.generation'), 2);
+    const fields = currentDeployment.at('metadata.managedFields');
     const writers = (Array.isArray(fields) ? fields : []).map((entry) => [
       entry.manager,
       entry.subresource ?? '',
@@ -209,7 +209,7 @@ t.test('writing', async (t) => {
       codeAndMessage(
         await call('PATCH', `${path}/d`, {
           body: { spec: { selector: { matchLabels: { a: 'c' } } } },
-          headers: merge,
+          headers: mergePatchHeaders,
         }),
       ),
       /^422 .*spec.selector: Invalid value: .*: field is immutable/,
@@ -226,7 +226,7 @@ t.test('writing', async (t) => {
       await create(podsPath, makePod(name, {}, { app: 'a' }));
       await create(`${podsPath}/${name}/binding`, { metadata: { name }, target: { kind: 'Node', name: 'n' } });
       const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
-      await call('PATCH', `${podsPath}/${name}/status`, { body: { status }, headers: merge });
+      await call('PATCH', `${podsPath}/${name}/status`, { body: { status }, headers: mergePatchHeaders });
     };
     await createRunningPod('one');
     await createRunningPod('two');
@@ -253,7 +253,7 @@ t.test('writing', async (t) => {
       desiredHealthy: 1,
       expectedPods: 2,
     };
-    await call('PATCH', `${budgetsPath}/b/status`, { body: { status: budgetStatus }, headers: merge });
+    await call('PATCH', `${budgetsPath}/b/status`, { body: { status: budgetStatus }, headers: mergePatchHeaders });
     const responses = [];
     await eventually('granted', async () => {
       const response = await evict('one');
@@ -288,14 +288,14 @@ t.test('writing', async (t) => {
     });
     t.equal(addResponse.code, 200, codeAndMessage(addResponse));
     t.match(addResponse.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
-    const none = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
+    const removePatch = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
     t.match(
-      codeAndMessage(await call('PATCH', `${podsPath}/live/ephemeralcontainers`, { body: none, headers: json })),
+      codeAndMessage(await call('PATCH', `${podsPath}/live/ephemeralcontainers`, { body: removePatch, headers: jsonPatchHeaders })),
       /^422 .*spec.ephemeralContainers: Forbidden: existing ephemeral containers "debug" may not be removed/,
     );
     t.match(
       codeAndMessage(
-        await call('PATCH', `${podsPath}/live`, { body: { spec: { hostname: 'x' } }, headers: merge }),
+        await call('PATCH', `${podsPath}/live`, { body: { spec: { hostname: 'x' } }, headers: mergePatchHeaders }),
       ),
       /^422 .*pod updates may not change fields other than/,
     );
@@ -324,7 +324,7 @@ t.test('concurrent creates with generateName get distinct names', async (t) => {
   t.teardown(() => server.stop());
   const created = await Promise.all(
     Array.from({ length: 20 }, () =>
-      server.call('POST', maps, { body: { metadata: { generateName: 'g-' } } }),
+      server.call('POST', configMapsPath, { body: { metadata: { generateName: 'g-' } } }),
     ),
   );
   t.equal(new Set(created.map((response) => response.at('metadata.name'))).size, 20);

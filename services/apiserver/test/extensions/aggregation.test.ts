@@ -163,7 +163,7 @@ t.test('an extension apiserver', async (t) => {
 
   t.test('a response after the timeout leaves no connection open', async (t) => {
     t.equal((await call('GET', `${flundersPath}/late`, { query: { timeout: '50ms' } })).code, 504);
-    await eventually('the connection is closed', async () => extension.lateClosed() === 1);
+    await eventually('the connection is closed', async () => extension.closedLateResponses() === 1);
   });
 
   t.test('a watch is streamed', async (t) => {
@@ -323,11 +323,11 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
   await eventually('removed', async () => (await call('GET', `${apiServicesPath}/v1.example.com`)).code === 404);
 
-  const metrics = { name: 'v1beta1.metrics.k8s.io' };
+  const metricsMetadata = { name: 'v1beta1.metrics.k8s.io' };
   const nodeMetricsPath = '/apis/metrics.k8s.io/v1beta1/nodes';
   t.equal((await call('GET', nodeMetricsPath)).at('kind'), 'NodeMetricsList');
   await post(server, apiServicesPath, {
-    metadata: metrics,
+    metadata: metricsMetadata,
     spec: {
       group: 'metrics.k8s.io',
       version: 'v1beta1',
@@ -338,6 +338,6 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     },
   });
   await eventually('proxied to metrics-server', async () => (await call('GET', nodeMetricsPath)).code === 503);
-  await call('DELETE', `${apiServicesPath}/${metrics.name}`);
+  await call('DELETE', `${apiServicesPath}/${metricsMetadata.name}`);
   await eventually('the built-in API is back', async () => (await call('GET', nodeMetricsPath)).code === 200);
 });

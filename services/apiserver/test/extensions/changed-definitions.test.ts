@@ -2,7 +2,7 @@ import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
 import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, stringSchema } from './cron-tabs.js';
 
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const stringListSchema = { type: 'array', maxItems: 9, items: stringSchema };
 
@@ -11,7 +11,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const patch = (name: string, body: object) =>
-    call('PATCH', `${cronTabsPath}/${name}`, { headers: merge, body });
+    call('PATCH', `${cronTabsPath}/${name}`, { headers: mergePatchHeaders, body });
   const create = (name: string, spec: object) => call('POST', cronTabsPath, { body: makeCronTab(name, spec) });
   const applyAs = (fieldManager: string, path: string, body: object) =>
     call('PATCH', path, { headers: applyHeaders, query: { fieldManager }, body });
@@ -25,10 +25,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
     const schema = {
       openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
     };
-    const marker = `v2alpha${changeCount}`;
+    const markerVersion = `v2alpha${changeCount}`;
     const body = makeCrd(
       cronTabNames,
-      ['v1', marker].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
+      ['v1', markerVersion].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
     );
     const response = await applyAs(
       'a',
@@ -38,7 +38,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     if (response.code < 300)
       await eventually(
         'served',
-        async () => (await call('GET', cronTabsPath.replace('v1', marker))).code === 200,
+        async () => (await call('GET', cronTabsPath.replace('v1', markerVersion))).code === 200,
       );
     return response;
   };
@@ -77,7 +77,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
         Buffer.from(`${JSON.stringify(object)}\n`),
       ];
       await server.store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
-      await call('PATCH', `${legacyObjectsPath}/${name}`, { headers: merge, body: { a: 'new' } });
+      await call('PATCH', `${legacyObjectsPath}/${name}`, { headers: mergePatchHeaders, body: { a: 'new' } });
       t.match((await call('GET', `${legacyObjectsPath}/${name}`)).json, { a: 'new', b: 'kept' });
     }
   });
@@ -121,7 +121,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
       'served',
       async () => (await call('GET', cronTabsPath.replace('crontabs', 'others'))).code === 200,
     );
-    await call('PATCH', definitionPath, { headers: merge, body: { spec: { names: { singular: 'other' } } } });
+    await call('PATCH', definitionPath, { headers: mergePatchHeaders, body: { spec: { names: { singular: 'other' } } } });
     await eventually('refused', async () =>
       (await call('GET', definitionPath)).text.includes('SingularConflict'),
     );

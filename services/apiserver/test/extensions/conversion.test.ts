@@ -11,9 +11,9 @@ const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const group = 'stable.example.com';
 const v1 = `/apis/${group}/v1/namespaces/default/crontabs`;
 const v1beta1Path = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
-interface Item {
+interface CronTab {
   apiVersion: string;
   kind: string;
   metadata: Record<string, unknown>;
@@ -22,7 +22,7 @@ interface Item {
 interface ConversionRequest {
   readonly uid: string;
   readonly desiredAPIVersion: string;
-  readonly objects: Item[];
+  readonly objects: CronTab[];
 }
 
 const stringSchema = { type: 'string' };
@@ -39,7 +39,7 @@ const versions = (stored: 'v1' | 'v1beta1') => [
   versionOf('v1beta1', stored === 'v1beta1', { hostPort: stringSchema, note: stringSchema }),
 ];
 
-function convertObject(object: Item, apiVersion: string): Item {
+function convertObject(object: CronTab, apiVersion: string): CronTab {
   const { hostPort = '', host = '', port = '', ...otherFields } = object.spec;
   const [hostPart = '', portPart = ''] = hostPort.split(':');
   const spec: Record<string, string> = apiVersion.endsWith('/v1')
@@ -83,7 +83,7 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   return { server, hook, state: webhookBehavior, requests, call: server.call };
 }
 
-const outcome = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
+const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 const v1Type = { apiVersion: `${group}/v1`, kind: 'CronTab' };
 const makeBetaCronTab = (name: string, hostPort: string) => ({
   apiVersion: `${group}/v1beta1`,
@@ -101,7 +101,7 @@ async function storedSpec({ store }: TestServer, name: string): Promise<unknown>
 t.test('objects are converted for writes, reads and lists', async (t) => {
   const { server, call, requests } = await startWithWebhook(t);
   const createResponse = await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1') });
-  t.equal(createResponse.code, 201, outcome(createResponse));
+  t.equal(createResponse.code, 201, codeAndMessage(createResponse));
   t.match(createResponse.json, {
     apiVersion: `${group}/v1beta1`,
     metadata: { name: 'a' },
@@ -141,8 +141,8 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
     'one review for all objects',
   );
 
-  const patched = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: merge });
-  t.strictSame(patched.at('spec'), { hostPort: 'z:2' }, outcome(patched));
+  const patched = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: mergePatchHeaders });
+  t.strictSame(patched.at('spec'), { hostPort: 'z:2' }, codeAndMessage(patched));
   t.strictSame((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
   const page = await call('GET', v1beta1Path, { query: { limit: '1', resourceVersion: '' } });
   t.equal(page.at('items.0.spec.hostPort'), 'x:1');
@@ -164,7 +164,7 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
     subresources: { scale: { specReplicasPath: `.spec.${field}`, statusReplicasPath: '.status.replicas' } },
   });
   const body = { spec: { versions: [scalable('v1', 'size'), scalable('v1beta1', 'count')] } };
-  await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: merge });
+  await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders });
   await eventually('scalable', async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
   const apply = () =>
     call('PATCH', `${v1}/a`, {
@@ -173,9 +173,9 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
       query: { fieldManager: 'author' },
     });
   t.equal((await apply()).code, 201);
-  await call('PATCH', `${v1beta1Path}/a/scale`, { body: { spec: { replicas: 4 } }, headers: merge });
+  await call('PATCH', `${v1beta1Path}/a/scale`, { body: { spec: { replicas: 4 } }, headers: mergePatchHeaders });
   t.notMatch((await call('GET', `${v1}/a`)).text, 'f:size');
-  t.match(outcome(await apply()), /^409 .*\.spec\.count/);
+  t.match(codeAndMessage(await apply()), /^409 .*\.spec\.count/);
 });
 
 t.test('watches deliver converted objects in order', async (t) => {
@@ -199,7 +199,7 @@ t.test('watches deliver converted objects in order', async (t) => {
       }
   })();
   for (const port of ['1', '2', '3'])
-    await call('PATCH', `${v1}/a`, { body: { spec: { port } }, headers: merge });
+    await call('PATCH', `${v1}/a`, { body: { spec: { port } }, headers: mergePatchHeaders });
   await call('DELETE', `${v1}/a`);
   await eventually('all events', () => receivedEvents.length === 5);
   t.strictSame(receivedEvents, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
@@ -229,21 +229,21 @@ t.test(
     await hook.close();
     const expectedError =
       /^500 conversion webhook for stable.example.com\/v1beta1, Kind=CronTab failed: Post "https:\/\/localhost:\d+\/convert\?timeout=30s": /;
-    t.match(outcome(await call('POST', v1beta1Path, { body: makeBetaCronTab('b', 'x:1') })), expectedError);
+    t.match(codeAndMessage(await call('POST', v1beta1Path, { body: makeBetaCronTab('b', 'x:1') })), expectedError);
     t.match(
-      outcome(await call('GET', `${v1beta1Path}/a`)),
+      codeAndMessage(await call('GET', `${v1beta1Path}/a`)),
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
     );
     t.equal((await call('POST', v1, { body: { ...v1Type, metadata: { name: 'c' }, spec: {} } })).code, 201);
     t.equal(await watchEnded, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
-      outcome(await call('GET', v1beta1Path)),
+      codeAndMessage(await call('GET', v1beta1Path)),
       /^500 conversion webhook for stable.example.com\/v1, Kind=CronTab/,
     );
     t.equal((await call('GET', v1)).code, 200);
     await hook.open();
     const recoveredList = await call('GET', v1beta1Path);
-    t.strictSame([recoveredList.code, recoveredList.at('items.1.spec.hostPort')], [200, ':80'], outcome(recoveredList));
+    t.strictSame([recoveredList.code, recoveredList.at('items.1.spec.hostPort')], [200, ':80'], codeAndMessage(recoveredList));
   },
 );
 
@@ -252,8 +252,8 @@ t.test('without its conversion webhook, an object can be changed in its stored v
   await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1'), query: { fieldManager: 'old' } });
   await hook.close();
   const query = { fieldManager: 'new' };
-  const patchResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.strictSame([patchResponse.code, patchResponse.at('spec.port')], [200, '2'], outcome(patchResponse));
+  const patchResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
+  t.strictSame([patchResponse.code, patchResponse.at('spec.port')], [200, '2'], codeAndMessage(patchResponse));
   const managedFields = patchResponse.at('metadata.managedFields') as { manager: string }[];
   t.strictSame(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
@@ -263,10 +263,10 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
   const body = { spec: { versions: versions('v1beta1') } };
-  t.equal((await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: merge })).code, 200);
+  t.equal((await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders })).code, 200);
   await eventually('the conversion fails', async () => (await call('GET', v1beta1Path)).code === 500);
   const otherNamespaceList = await call('GET', v1beta1Path.replace('/default/', '/kube-public/'));
-  t.strictSame([otherNamespaceList.code, otherNamespaceList.at('items')], [200, []], outcome(otherNamespaceList));
+  t.strictSame([otherNamespaceList.code, otherNamespaceList.at('items')], [200, []], codeAndMessage(otherNamespaceList));
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
   await eventually('the list works', async () => (await call('GET', v1beta1Path)).at('items.0.spec') !== undefined);
@@ -277,7 +277,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   await call('POST', v1, {
     body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });
-  const editConvertedObjects = (edit: (object: Item) => unknown) => {
+  const editConvertedObjects = (edit: (object: CronTab) => unknown) => {
     webhookBehavior.respond = ({ objects, desiredAPIVersion }) => ({
       result: { status: 'Success' },
       convertedObjects: objects.map((object) => edit(convertObject(object, desiredAPIVersion))),
@@ -291,7 +291,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   t.equal(convertedObject.at('metadata.finalizers'), undefined);
 
   const errorPrefix = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
-  const wrong: [(object: Item) => unknown, string][] = [
+  const wrong: [(object: CronTab) => unknown, string][] = [
     [
       (object) => ({ ...object, metadata: { ...object.metadata, name: 'b' } }),
       'returned invalid object: must have the same name: a != b',
@@ -311,7 +311,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   ];
   for (const [edit, message] of wrong) {
     editConvertedObjects(edit);
-    t.equal(outcome(await getAsBeta()), `${errorPrefix} ${message}`);
+    t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} ${message}`);
   }
   const responses: [object, string][] = [
     [{ result: { status: 'Success' }, convertedObjects: [] }, 'returned 0 objects, expected 1'],
@@ -320,10 +320,10 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   ];
   for (const [response, message] of responses) {
     webhookBehavior.respond = () => response;
-    t.equal(outcome(await getAsBeta()), `${errorPrefix} ${message}`);
+    t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} ${message}`);
   }
   webhookBehavior.code = 404;
-  t.equal(outcome(await getAsBeta()), `${errorPrefix} failed: the server could not find the requested resource`);
+  t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} failed: the server could not find the requested resource`);
 });
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
@@ -331,9 +331,9 @@ t.test('objects stay readable after the storage version has changed', async (t) 
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
   const patchResponse = await call('PATCH', `${crdsPath}/crontabs.${group}`, {
     body: { spec: { versions: versions('v1beta1') } },
-    headers: merge,
+    headers: mergePatchHeaders,
   });
-  t.strictSame(patchResponse.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(patchResponse));
+  t.strictSame(patchResponse.at('status.storedVersions'), ['v1', 'v1beta1'], codeAndMessage(patchResponse));
   await eventually('new objects are stored as v1beta1', async () => {
     await call('DELETE', `${v1}/b`);
     await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
@@ -349,7 +349,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     { host: 'y', port: '2' },
   ]);
   t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
-  await call('PATCH', `${v1}/a`, { body: { spec: { port: '3' } }, headers: merge });
+  await call('PATCH', `${v1}/a`, { body: { spec: { port: '3' } }, headers: mergePatchHeaders });
   t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
 });
 
@@ -371,29 +371,29 @@ t.test('fields keep their owners in each version', async (t) => {
     return Object.fromEntries(ownerSummaries);
   };
   const firstApply = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.strictSame(fieldsByManager(firstApply), { new: 'v1 f:host f:port' }, outcome(firstApply));
+  t.strictSame(fieldsByManager(firstApply), { new: 'v1 f:host f:port' }, codeAndMessage(firstApply));
   const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
   t.strictSame(
     fieldsByManager(shared),
     { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' },
-    outcome(shared),
+    codeAndMessage(shared),
   );
   const conflict = 'Apply failed with 1 conflict: conflict with "old": .spec.hostPort';
-  t.equal(outcome(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
+  t.equal(codeAndMessage(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
   const same = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), outcome(same));
+  t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), codeAndMessage(same));
 
-  const moved = await apply('v1', 'old', { host: 'x' });
-  t.strictSame(fieldsByManager(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
-  t.strictSame(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
+  const versionChangeApply = await apply('v1', 'old', { host: 'x' });
+  t.strictSame(fieldsByManager(versionChangeApply), { new: 'v1 f:host f:port', old: 'v1 f:host' }, codeAndMessage(versionChangeApply));
+  t.strictSame(versionChangeApply.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
 
   await apply('v1beta1', 'old', { hostPort: 'x:1' });
   const forcedApply = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
-  t.strictSame(fieldsByManager(forcedApply), { new: 'v1 f:host f:port' }, outcome(forcedApply));
+  t.strictSame(fieldsByManager(forcedApply), { new: 'v1 f:host f:port' }, codeAndMessage(forcedApply));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
-  const editResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.strictSame(fieldsByManager(editResponse), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(editResponse));
+  const editResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
+  t.strictSame(fieldsByManager(editResponse), { new: 'v1 f:host', editor: 'v1 f:port' }, codeAndMessage(editResponse));
 });
 
 t.test('a CRD with an invalid caBundle is not served until it is corrected', async (t) => {
@@ -425,7 +425,7 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
 
 t.test('a no-op write migrates an object to the new storage version', async (t) => {
   const { server, call } = await startWithWebhook(t);
-  const patch = (path: string, body: object) => call('PATCH', path, { headers: merge, body });
+  const patch = (path: string, body: object) => call('PATCH', path, { headers: mergePatchHeaders, body });
   const crdPath = `${crdsPath}/crontabs.${group}`;
   for (const name of ['a', 'forgotten']) await call('POST', v1beta1Path, { body: makeBetaCronTab(name, 'x:1') });
   const touch = async () => (await patch(`${v1beta1Path}/a`, {})).at('metadata.resourceVersion');
@@ -441,7 +441,7 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   t.match((await call('GET', `${v1beta1Path}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
   for (const path of [`${v1beta1Path}/forgotten`, v1beta1Path])
     t.match(
-      outcome(await call('GET', path)),
+      codeAndMessage(await call('GET', path)),
       /^500 .*invalid group\/version/,
       'reading an unmigrated object fails instead of returning an empty object',
     );

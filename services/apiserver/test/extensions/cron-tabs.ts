@@ -1,7 +1,7 @@
 /** Fixtures for the custom resource tests: a CronTab CRD that uses most schema features. */
 
 export const stringSchema = { type: 'string' };
-const integer = { type: 'integer' };
+const integerSchema = { type: 'integer' };
 
 interface CrdNames {
   readonly plural: string;
@@ -26,7 +26,7 @@ export const schema = {
           type: 'array',
           'x-kubernetes-list-type': 'map',
           'x-kubernetes-list-map-keys': ['name'],
-          items: { type: 'object', required: ['name'], properties: { name: stringSchema, port: integer } },
+          items: { type: 'object', required: ['name'], properties: { name: stringSchema, port: integerSchema } },
         },
         routes: {
           type: 'array',
@@ -35,7 +35,7 @@ export const schema = {
           items: {
             type: 'object',
             required: ['port'],
-            properties: { port: integer, proto: { ...stringSchema, default: 'http' } },
+            properties: { port: integerSchema, proto: { ...stringSchema, default: 'http' } },
           },
         },
         tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: stringSchema },
@@ -46,7 +46,7 @@ export const schema = {
         { rule: '!has(oldSelf.image) || self.image == oldSelf.image', message: 'image is immutable' },
       ],
     },
-    status: { type: 'object', properties: { replicas: integer, labelSelector: stringSchema } },
+    status: { type: 'object', properties: { replicas: integerSchema, labelSelector: stringSchema } },
   },
 };
 export const version = {

@@ -4,7 +4,7 @@ import { type ApiResult, admin, eventually, pick, readyServer, type TestServer }
 import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, schema, stringSchema, version } from './cron-tabs.js';
 
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
@@ -30,24 +30,24 @@ async function twoServers(test: {
   return [firstServer, secondServer];
 }
 
-const outcome = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
+const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 
 t.test('every apiserver serves the objects of a new CRD immediately', async (t) => {
   const [firstServer, secondServer] = await twoServers(t);
   t.equal((await firstServer.call('GET', cronTabsPath)).code, 404);
   await createCrd(firstServer, makeCrd(cronTabNames));
 
-  const made = await secondServer.call('POST', cronTabsPath, {
+  const createResponse = await secondServer.call('POST', cronTabsPath, {
     body: makeCronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
   });
-  t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
-  t.equal(made.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
-  t.strictSame(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
-  t.strictSame((await firstServer.call('GET', `${cronTabsPath}/a`)).json, made.json);
+  t.match(createResponse, { code: 201, json: { metadata: { generation: 1 } } });
+  t.equal(createResponse.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
+  t.strictSame(createResponse.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
+  t.strictSame((await firstServer.call('GET', `${cronTabsPath}/a`)).json, createResponse.json);
 
   const strict = { fieldValidation: 'Strict' };
   t.equal(
-    outcome(
+    codeAndMessage(
       await firstServer.call('POST', cronTabsPath, {
         body: makeCronTab('b', { cronSpec: '* * * * *', nope: 1 }),
         query: strict,
@@ -55,11 +55,11 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
     ),
     '400 CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.nope"',
   );
-  const ignored = await firstServer.call('POST', cronTabsPath, {
+  const lenientResponse = await firstServer.call('POST', cronTabsPath, {
     body: makeCronTab('b', { cronSpec: '* * * * *', nope: 1, color: 'red' }),
     query: { fieldValidation: 'Ignore' },
   });
-  t.match(ignored, { code: 201, headers: { warning: undefined } });
+  t.match(lenientResponse, { code: 201, headers: { warning: undefined } });
 
   for (const server of [firstServer, secondServer]) {
     const plain = await server.call('GET', '/apis/stable.example.com/v1');
@@ -119,7 +119,7 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
   ];
   for (const [spec, message] of cases)
     t.equal(
-      outcome(await server.call('POST', cronTabsPath, { body: makeCronTab('x', spec) })),
+      codeAndMessage(await server.call('POST', cronTabsPath, { body: makeCronTab('x', spec) })),
       `422 CronTab.stable.example.com "x" is invalid: ${message}`,
     );
   t.equal(
@@ -128,8 +128,8 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
     201,
   );
   t.equal(
-    outcome(
-      await server.call('PATCH', `${cronTabsPath}/x`, { body: { spec: { image: 'j' } }, headers: merge }),
+    codeAndMessage(
+      await server.call('PATCH', `${cronTabsPath}/x`, { body: { spec: { image: 'j' } }, headers: mergePatchHeaders }),
     ),
     '422 CronTab.stable.example.com "x" is invalid: spec: Invalid value: "object": image is immutable',
   );
@@ -140,15 +140,15 @@ t.test('custom resources support /status, /scale and metadata.generation', async
   await createCrd(server, makeCrd(cronTabNames));
   const path = `${cronTabsPath}/x`;
   const body = { ...makeCronTab('x', { cronSpec: '* * * * *' }), status: { replicas: 7 } };
-  const made = await server.call('POST', cronTabsPath, { body });
-  t.equal(made.at('status'), undefined, 'status is written through /status alone');
+  const createResponse = await server.call('POST', cronTabsPath, { body });
+  t.equal(createResponse.at('status'), undefined, 'status is written through /status alone');
   const status = { replicas: 3, labelSelector: 'a=b' };
   const withoutResourceVersion = { ...makeCronTab('x', {}), status };
   t.equal(
-    outcome(await server.call('PUT', `${path}/status`, { body: withoutResourceVersion })),
+    codeAndMessage(await server.call('PUT', `${path}/status`, { body: withoutResourceVersion })),
     '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
   );
-  const metadata = { name: 'x', resourceVersion: made.at('metadata.resourceVersion') };
+  const metadata = { name: 'x', resourceVersion: createResponse.at('metadata.resourceVersion') };
   const put = await server.call('PUT', `${path}/status`, { body: { ...withoutResourceVersion, metadata } });
   t.match(put.json, { status, spec: { cronSpec: '* * * * *' }, metadata: { generation: 1 } });
   t.match((await server.call('GET', `${path}/scale`)).json, {
@@ -159,19 +159,19 @@ t.test('custom resources support /status, /scale and metadata.generation', async
   });
   const scaled = await server.call('PATCH', `${path}/scale`, {
     body: { spec: { replicas: 4 } },
-    headers: merge,
+    headers: mergePatchHeaders,
   });
   t.match(scaled.json, { spec: { replicas: 4 } });
   t.match((await server.call('GET', path)).json, { spec: { replicas: 4 }, metadata: { generation: 2 } });
   t.equal(
-    (await server.call('PATCH', `${path}/scale`, { body: { spec: { replicas: 40 } }, headers: merge })).code,
+    (await server.call('PATCH', `${path}/scale`, { body: { spec: { replicas: 40 } }, headers: mergePatchHeaders })).code,
     422,
   );
-  const labelled = await server.call('PATCH', path, {
+  const labelResponse = await server.call('PATCH', path, {
     body: { metadata: { labels: { a: 'b' } } },
-    headers: merge,
+    headers: mergePatchHeaders,
   });
-  t.match(labelled.json, { metadata: { generation: 2 } }, 'labels do not change the generation');
+  t.match(labelResponse.json, { metadata: { generation: 2 } }, 'labels do not change the generation');
 });
 
 t.test('patches, server-side apply and lists', async (t) => {
@@ -190,7 +190,7 @@ t.test('patches, server-side apply and lists', async (t) => {
     { name: 'b', port: 2 },
   ]);
   t.equal(
-    outcome(await applyAs('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
+    codeAndMessage(await applyAs('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
     '409 Apply failed with 1 conflict: conflict with "one": .spec.color',
   );
   t.strictSame(
@@ -247,16 +247,16 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
   const body = makeCronTab('x', spec);
   const query = { fieldManager: 'one', fieldValidation: 'Strict' };
   t.match(
-    outcome(await server.call('PATCH', `${cronTabsPath}/x`, { body, headers: applyHeaders, query })),
+    codeAndMessage(await server.call('PATCH', `${cronTabsPath}/x`, { body, headers: applyHeaders, query })),
     /^500 .*: \.spec\.template\.metadata\.bogus: field not declared in schema$/,
   );
   t.match(
-    outcome(await server.call('POST', cronTabsPath, { body, query })),
+    codeAndMessage(await server.call('POST', cronTabsPath, { body, query })),
     /"spec\.template\.metadata\.bogus"$/,
   );
-  const made = await server.call('POST', cronTabsPath, { body });
-  t.match(String(made.headers.warning), 'spec.template.metadata.bogus');
-  t.strictSame(made.at('spec.template'), {
+  const createResponse = await server.call('POST', cronTabsPath, { body });
+  t.match(String(createResponse.headers.warning), 'spec.template.metadata.bogus');
+  t.strictSame(createResponse.at('spec.template'), {
     apiVersion: 'v1',
     kind: 'Any',
     metadata: { name: 'inner' },
@@ -282,7 +282,7 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     simple('v2', { storage: true }, { a: stringSchema }),
     simple('v1beta1', { deprecated: true }, { a: stringSchema }),
   ];
-  t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: merge })).code, 200);
+  t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: mergePatchHeaders })).code, 200);
   await eventually(
     'served anew',
     async () => (await otherServer.call('GET', '/apis/stable.example.com/v2')).code === 200,
@@ -306,8 +306,8 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
 t.test('names that are in use are refused', async (t) => {
   const [server] = await twoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
-  const made = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
-  t.equal((await server.call('POST', crdsPath, { body: made })).code, 201);
+  const conflictingCrd = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
+  t.equal((await server.call('POST', crdsPath, { body: conflictingCrd })).code, 201);
   const path = `${crdsPath}/others.stable.example.com`;
   await eventually('decided', async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
   t.match((await server.call('GET', path)).at('status.conditions'), [
@@ -366,12 +366,12 @@ t.test('objects are deleted before their CRD', async (t) => {
     'the CRD remains while one of its objects has a finalizer',
   );
   t.equal(
-    outcome(await server.call('POST', cronTabsPath, { body: makeCronTab('new', { cronSpec: '* * * * *' }) })),
+    codeAndMessage(await server.call('POST', cronTabsPath, { body: makeCronTab('new', { cronSpec: '* * * * *' }) })),
     '403 crontabs.stable.example.com "new" is forbidden: create not allowed while custom resource definition is terminating',
   );
   await server.call('PATCH', `${cronTabsPath}/held`, {
     body: { metadata: { finalizers: null } },
-    headers: merge,
+    headers: mergePatchHeaders,
   });
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
   for (const types of await Promise.all(watched))
@@ -404,8 +404,8 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
       metadata: { name: 'x' },
       spec: { finalizers: ['f'] },
     };
-    const made = await server.call('POST', path, { body });
-    t.strictSame(made.at('spec'), body.spec, kind);
+    const createResponse = await server.call('POST', path, { body });
+    t.strictSame(createResponse.at('spec'), body.spec, kind);
     t.match((await server.call('DELETE', `${path}/x`)).json, { kind: 'Status', status: 'Success' });
     t.equal((await server.call('GET', `${path}/x`)).code, 404);
   }
@@ -419,7 +419,7 @@ t.test('a CRD whose rules do not compile is refused', async (t) => {
     schema: { openAPIV3Schema: { ...schema, 'x-kubernetes-validations': rules } },
   };
   t.equal(
-    outcome(await server.call('POST', crdsPath, { body: makeCrd(cronTabNames, [invalidVersion]) })),
+    codeAndMessage(await server.call('POST', crdsPath, { body: makeCrd(cronTabNames, [invalidVersion]) })),
     '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: {"Rule":"self.nothing \\u003e 1","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
   );
 });
@@ -427,8 +427,8 @@ t.test('a CRD whose rules do not compile is refused', async (t) => {
 t.test('a CRD that is deleted while its status is being written disappears', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const made = makeCrd({ plural: 'crontabs', kind: 'CronTab' });
-  const path = `${crdsPath}/${made.metadata.name}`;
+  const crd = makeCrd({ plural: 'crontabs', kind: 'CronTab' });
+  const path = `${crdsPath}/${crd.metadata.name}`;
   server.store.afterTxn = async ({ success: [firstOperation] }) => {
     if (firstOperation?.type !== 'put' || !Buffer.from(firstOperation.value).includes('InitialNamesAccepted')) return;
     server.store.afterTxn = () => undefined;
@@ -436,6 +436,6 @@ t.test('a CRD that is deleted while its status is being written disappears', asy
     // This list returns only after the cache has seen the deletion.
     await server.call('GET', crdsPath);
   };
-  t.equal((await server.call('POST', crdsPath, { body: made })).code, 201);
+  t.equal((await server.call('POST', crdsPath, { body: crd })).code, 201);
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
 });

@@ -25,7 +25,7 @@ export interface TestExtension {
   readonly caBundle: string;
   readonly requests: ReceivedRequest[];
   /** How many responses to `/late` were closed. They start after 200 ms and never end by themselves. */
-  lateClosed(): number;
+  closedLateResponses(): number;
   /** The HTTP status code for discovery requests. Other codes than 200 make the APIService unavailable. */
   discoveryCode: number;
   close(): Promise<void>;
@@ -120,7 +120,7 @@ export async function startExtension(
     port: typeof address === 'object' && address !== null ? address.port : 0,
     caBundle: Buffer.from(readPem('ca.crt')).toString('base64'),
     requests,
-    lateClosed: () => state.lateClosed,
+    closedLateResponses: () => state.lateClosed,
     get discoveryCode() {
       return state.discoveryCode;
     },

@@ -2,7 +2,7 @@ import { newTraceparent } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { openApi } from '../../src/endpoints/openapi.js';
+import { serveOpenApi } from '../../src/endpoints/openapi.js';
 import type { ApiCall } from '../../src/request/contract.js';
 import { admin, eventually, pick, readyServer } from '../harness.js';
 
@@ -12,7 +12,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   t.teardown(() => server.stop());
   const { call } = server;
   const protobuf = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
-  const json = async () =>
+  const getJsonDocument = async () =>
     (await call('GET', '/openapi/v2', { headers: { accept: 'application/json' } })).json;
   const getProtobufDocument = async () => call('GET', '/openapi/v2', { headers: { accept: protobuf } });
   const documentBefore = await getProtobufDocument();
@@ -41,11 +41,11 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     { name: 'v1alpha1', served: true, storage: false, schema: { openAPIV3Schema } },
   ];
   const spec = { group: 'stable.example.com', scope: 'Namespaced', names, versions };
-  const made = await call('POST', crdsPath, { body: { metadata: { name }, spec } });
-  t.equal(made.code, 201, String(made.at('message')));
+  const created = await call('POST', crdsPath, { body: { metadata: { name }, spec } });
+  t.equal(created.code, 201, String(created.at('message')));
   const schemaName = 'com.example.stable.v1.CronTab';
   const fetchDefinition = async (schemaKey: string): Promise<unknown> => {
-    const allDefinitions = pick(await json(), 'definitions');
+    const allDefinitions = pick(await getJsonDocument(), 'definitions');
     return propertiesOf(allDefinitions)[schemaKey];
   };
   await eventually('the definition is published', async () => (await fetchDefinition(schemaName)) !== undefined);
@@ -95,12 +95,12 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     properties: { items: { items: { $ref: `#/definitions/${schemaName}` } } },
   });
   t.ok(
-    JSON.stringify(pick(await json(), 'paths')).includes(
+    JSON.stringify(pick(await getJsonDocument(), 'paths')).includes(
       '/apis/stable.example.com/v1/namespaces/{namespace}/crontabs',
     ),
   );
   t.ok(
-    JSON.stringify(pick(await json(), 'paths')).includes('/api/v1/namespaces/{namespace}/pods'),
+    JSON.stringify(pick(await getJsonDocument(), 'paths')).includes('/api/v1/namespaces/{namespace}/pods'),
     'the built-in paths stay',
   );
 
@@ -142,5 +142,5 @@ t.test('requests for other paths do not build the OpenAPI documents', async (t) 
   const buildDocuments = () => t.fail('the documents were built') as never;
   const turn = () => Promise.resolve();
   for (const path of ['/', '/metrics', '/version', '/openid/v1/jwks'])
-    t.equal(await openApi(call, path, turn, buildDocuments), undefined);
+    t.equal(await serveOpenApi(call, path, turn, buildDocuments), undefined);
 });

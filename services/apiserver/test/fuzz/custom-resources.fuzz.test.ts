@@ -9,7 +9,7 @@ fc.configureGlobal({ seed: 1 });
  * accept a stored object that is sent back unchanged.
  */
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const fieldNames = fc.constantFrom(
   'a',
@@ -142,8 +142,8 @@ t.test('custom objects with random content cause no unexpected server error', as
     fc.asyncProperty(sound, fc.array(value, { minLength: 4, maxLength: 4 }), async (spec, values) => {
       crdCount += 1;
       const plural = `x${crdCount}`;
-      const made = await server.call('POST', crdsPath, { body: makeCrd(plural, { spec }) });
-      if (made.code !== 201) throw new Error(made.text);
+      const crdResponse = await server.call('POST', crdsPath, { body: makeCrd(plural, { spec }) });
+      if (crdResponse.code !== 201) throw new Error(crdResponse.text);
       const collectionPath = `/apis/fuzz.example.com/v1/${plural}`;
       await eventually('served', async () => (await server.call('GET', collectionPath)).code === 200);
       for (const [index, spec] of values.entries()) {
@@ -155,7 +155,7 @@ t.test('custom objects with random content cause no unexpected server error', as
         };
         const path = `${collectionPath}/o${index}`;
         const createResponse = await server.call('POST', collectionPath, { body });
-        const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: merge });
+        const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: mergePatchHeaders });
         const applyResponse = await server.call('PATCH', path, {
           body,
           headers: applyHeaders,

@@ -40,7 +40,7 @@ function randomObjects(kind: KindInfo): KubeObject[] {
 
 const samples = kinds.flatMap((kind) => randomObjects(kind).map((value) => ({ kind, value })));
 
-function outcomeOf(encode: () => Uint8Array | undefined): string {
+function hexOrError(encode: () => Uint8Array | undefined): string {
   try {
     return Buffer.from(encode() ?? []).toString('hex');
   } catch (error) {
@@ -54,8 +54,8 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
     .filter(({ kind }) => kind.kind !== 'CustomResourceDefinition')
     .map(({ kind, value }) => {
       const json = jsonText(servedForm(kind, value));
-      const actualHex = outcomeOf(() => transcodeMessage(kind, Buffer.from(json)));
-      return { json, actualHex, expectedHex: outcomeOf(() => encodeMessage(value)) };
+      const actualHex = hexOrError(() => transcodeMessage(kind, Buffer.from(json)));
+      return { json, actualHex, expectedHex: hexOrError(() => encodeMessage(value)) };
     });
   t.strictSame(
     outcomes.find(({ actualHex, expectedHex }) => actualHex !== expectedHex),

@@ -64,22 +64,22 @@ const mutation = fc.record({
   bit: fc.nat({ max: 7 }),
 });
 
-function mutated(
+function applyMutations(
   bytes: Uint8Array,
   mutations: readonly { what: string; at: number; length: number; by: Uint8Array; bit: number }[],
 ): Uint8Array {
-  let out = Buffer.from(bytes);
+  let buffer = Buffer.from(bytes);
   for (const { what: operation, at, length, by: insertedBytes, bit } of mutations) {
-    const offset = out.length === 0 ? 0 : at % out.length;
-    const piece = out.subarray(offset, offset + length);
-    if (operation === 'flip' && out.length > 0) out.writeUInt8((out[offset] ?? 0) ^ (1 << bit), offset);
-    if (operation === 'zero') out.fill(0, offset, Math.min(offset + length, out.length));
-    if (operation === 'end') out = Buffer.from(out.subarray(0, offset));
-    if (operation === 'cut') out = Buffer.concat([out.subarray(0, offset), out.subarray(offset + length)]);
-    if (operation === 'double') out = Buffer.concat([out.subarray(0, offset), piece, out.subarray(offset)]);
-    if (operation === 'insert') out = Buffer.concat([out.subarray(0, offset), insertedBytes, out.subarray(offset)]);
+    const offset = buffer.length === 0 ? 0 : at % buffer.length;
+    const piece = buffer.subarray(offset, offset + length);
+    if (operation === 'flip' && buffer.length > 0) buffer.writeUInt8((buffer[offset] ?? 0) ^ (1 << bit), offset);
+    if (operation === 'zero') buffer.fill(0, offset, Math.min(offset + length, buffer.length));
+    if (operation === 'end') buffer = Buffer.from(buffer.subarray(0, offset));
+    if (operation === 'cut') buffer = Buffer.concat([buffer.subarray(0, offset), buffer.subarray(offset + length)]);
+    if (operation === 'double') buffer = Buffer.concat([buffer.subarray(0, offset), piece, buffer.subarray(offset)]);
+    if (operation === 'insert') buffer = Buffer.concat([buffer.subarray(0, offset), insertedBytes, buffer.subarray(offset)]);
   }
-  return new Uint8Array(out);
+  return new Uint8Array(buffer);
 }
 
 t.test('mutated bodies cause no unexpected server error', async (t) => {
@@ -88,7 +88,7 @@ t.test('mutated bodies cause no unexpected server error', async (t) => {
     fc.array(mutation, { minLength: 1, maxLength: 4 }),
     fc.constantFrom('Strict', 'Warn', 'Ignore'),
     async ({ path, type, bytes }, mutations, fieldValidation) => {
-      const body = mutated(bytes, mutations);
+      const body = applyMutations(bytes, mutations);
       await send(server, {
         method: 'POST',
         path,
@@ -108,7 +108,7 @@ t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
     fc.array(mutation, { minLength: 1, maxLength: 6 }),
     async ({ bytes }, mutations) => {
       try {
-        decodeProtobuf(mutated(bytes, mutations));
+        decodeProtobuf(applyMutations(bytes, mutations));
       } catch (error) {
         if (!(error instanceof ProtobufError)) throw error;
       }

@@ -81,8 +81,8 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const name = draw(fc.constantFrom, ...Object.keys(random), '');
       const body = { ...sample, ...(name === '' ? {} : { [name]: random[name] }) };
       const { object: decodedObject } = tryDecode(kind, body);
-      const made = await send(server, { method: 'POST', path, body });
-      if (made.code !== 201 || decodedObject === undefined) return;
+      const createResponse = await send(server, { method: 'POST', path, body });
+      if (createResponse.code !== 201 || decodedObject === undefined) return;
       acceptedCount += 1;
       applyLateRules(kind, decodedObject);
       const update = async () => {
@@ -101,10 +101,10 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const fields = Object.fromEntries(stored.filter(([field]) => !serverManagedFields.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
       const replaced = Object.keys(decodedObject.stringData ?? {}).map((key) => `data.${key}:`);
-      const ignored = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replaced];
-      for (const response of [made, got, put, secondGet]) {
+      const ignoredFields = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replaced];
+      for (const response of [createResponse, got, put, secondGet]) {
         const losses = lostFields(fields, response.json, '').filter(
-          (loss) => !isDefaulted(loss) && !ignored.some((field) => loss.startsWith(field)),
+          (loss) => !isDefaulted(loss) && !ignoredFields.some((field) => loss.startsWith(field)),
         );
         if (losses.length > 0) throw new Error(losses.join('\n'));
       }

@@ -141,8 +141,8 @@ for (const { kind, path, body } of targets) {
     { requiredKeys: [] },
   );
   const ensureObjectExists = async () => {
-    const made = await server.call('GET', samplePath);
-    if (made.code === 200) return;
+    const existing = await server.call('GET', samplePath);
+    if (existing.code === 200) return;
     const created = await server.call('POST', path, { body });
     if (created.code !== 201) throw new Error(created.text);
   };

@@ -5,7 +5,7 @@ import { readyServer, type TestServer } from '../harness.js';
 // Updates use the object in the watch cache, which may be older than the one in the store.
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
 /** Returns the resourceVersion of the new ConfigMap. */
 async function createConfigMap(server: TestServer, name: string): Promise<string> {
@@ -25,7 +25,7 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
     readKeys.push(Buffer.from(request.key).toString());
     return range(request, options);
   };
-  const patched = await server.call('PATCH', `${configMapsPath}/known`, { body: { data: { b: '2' } }, headers: merge });
+  const patched = await server.call('PATCH', `${configMapsPath}/known`, { body: { data: { b: '2' } }, headers: mergePatchHeaders });
   t.strictSame(patched.at('data'), { a: '1', b: '2' });
   t.strictSame(
     readKeys.filter((key) => key.includes('known')),
@@ -42,7 +42,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   await stale.call('GET', configMapsPath);
   stale.store.watchDelayMs = 4_000;
   const patchData = (server: TestServer, data: object) =>
-    server.call('PATCH', `${configMapsPath}/shared`, { body: { data }, headers: merge });
+    server.call('PATCH', `${configMapsPath}/shared`, { body: { data }, headers: mergePatchHeaders });
   const secondVersion = (await patchData(otherServer, { b: '2' })).at('metadata.resourceVersion');
   t.strictSame(
     (await patchData(stale, { a: '1' })).at('data'),
@@ -60,9 +60,9 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );
   t.equal((await put(secondVersion)).code, 409);
-  const now = (await otherServer.call('GET', `${configMapsPath}/shared`)).at('metadata.resourceVersion');
+  const latestVersion = (await otherServer.call('GET', `${configMapsPath}/shared`)).at('metadata.resourceVersion');
   t.equal(
-    (await put(now)).code,
+    (await put(latestVersion)).code,
     200,
     'a PUT with the latest resourceVersion succeeds, although the cache is behind',
   );
@@ -81,7 +81,7 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
   await stale.call('GET', servicesPath);
   stale.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
-  await otherServer.call('PATCH', `${servicesPath}/web`, { body: { metadata: { labels } }, headers: merge });
+  await otherServer.call('PATCH', `${servicesPath}/web`, { body: { metadata: { labels } }, headers: mergePatchHeaders });
   const applyResponse = await stale.call('PATCH', `${servicesPath}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },
@@ -90,8 +90,8 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
   t.equal(applyResponse.code, 200);
   const managedFields = applyResponse.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
   const applierEntry = managedFields.find(({ manager }) => manager === 'applier');
-  const item = { '.': {}, 'f:name': {}, 'f:port': {} };
+  const ownedPortFields = { '.': {}, 'f:name': {}, 'f:port': {} };
   t.strictSame(applierEntry?.fieldsV1, {
-    'f:spec': { 'f:ports': { 'k:{"port":81,"protocol":"TCP"}': item } },
+    'f:spec': { 'f:ports': { 'k:{"port":81,"protocol":"TCP"}': ownedPortFields } },
   });
 });

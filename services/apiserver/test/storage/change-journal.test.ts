@@ -19,7 +19,7 @@ const server = await readyServer(undefined, undefined, undefined, { telemetry })
 t.teardown(() => server.stop());
 const { call } = server;
 const namespacePath = '/api/v1/namespaces/default';
-const merge = (path: string, body: object) =>
+const mergePatch = (path: string, body: object) =>
   call('PATCH', path, { body, headers: { 'content-type': 'application/merge-patch+json' } });
 const podSpec = { containers: [{ name: 'web', image: 'web' }] };
 
@@ -34,7 +34,7 @@ t.test('each write is reported with its time, its author and the revision that i
   await call('POST', `${namespacePath}/configmaps`, { body, query: { dryRun: 'All' } });
   const createResponse = await call('POST', `${namespacePath}/configmaps`, { body, query: { fieldManager: 'painter' } });
   await call('POST', `${namespacePath}/configmaps`, { body });
-  await merge(`${namespacePath}/configmaps/colours`, { data: { sky: 'grey' } });
+  await mergePatch(`${namespacePath}/configmaps/colours`, { data: { sky: 'grey' } });
   await call('DELETE', `${namespacePath}/configmaps/colours`, { user: { ...admin, name: 'ada' } });
   const records = recordsOf('colours');
   const revision = Number(createResponse.at('metadata.resourceVersion'));
@@ -63,7 +63,7 @@ t.test('Secret values and other credentials are redacted in the journal', async 
   const stringData = { password: 'hunter2', user: 'hunter3' };
   const annotations = { [lastAppliedKey]: JSON.stringify({ stringData }), checksum: 'hunter4' };
   await call('POST', `${namespacePath}/secrets`, { body: { metadata: { name: 'login', annotations }, stringData } });
-  await merge(`${namespacePath}/secrets/login`, { stringData: { password: 'hunter5' } });
+  await mergePatch(`${namespacePath}/secrets/login`, { stringData: { password: 'hunter5' } });
   await call('DELETE', `${namespacePath}/secrets/login`);
   const env = [
     { value: 'hunter6', name: 'DB_PASSWORD' },
@@ -97,14 +97,14 @@ t.test('a trace span omits the error details of a rejected Secret', async (t) =>
 });
 
 t.test('Lease renewals are not recorded, and Node heartbeats are recorded without the object', async (t) => {
-  const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
-  await call('POST', leases, { body: { metadata: { name: 'beat' }, spec: { holderIdentity: 'a' } } });
-  await merge(`${leases}/beat`, { spec: { renewTime: '2026-01-01T00:00:00.000000Z' } });
-  await merge(`${leases}/beat`, { spec: { holderIdentity: 'b' } });
+  const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
+  await call('POST', leasesPath, { body: { metadata: { name: 'beat' }, spec: { holderIdentity: 'a' } } });
+  await mergePatch(`${leasesPath}/beat`, { spec: { renewTime: '2026-01-01T00:00:00.000000Z' } });
+  await mergePatch(`${leasesPath}/beat`, { spec: { holderIdentity: 'b' } });
   await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'beat' } } });
   for (const [second, status] of ['True', 'True', 'Unknown'].entries()) {
     const conditions = [{ type: 'Ready', status, lastHeartbeatTime: `2026-01-01T00:00:0${second}Z` }];
-    await merge('/api/v1/nodes/beat/status', { status: { conditions } });
+    await mergePatch('/api/v1/nodes/beat/status', { status: { conditions } });
   }
   t.strictSame(
     recordsOf('beat').map(({ kind, type, object }) => `${kind} ${object === undefined ? 'heartbeat' : type}`),
@@ -117,8 +117,8 @@ t.test('a record is marked as a rollout only if the pod template is new', async 
   const labels = { app: 'shop' };
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } };
   await call('POST', deploymentsPath, { body: { metadata: { name: 'shop' }, spec } });
-  await merge(`${deploymentsPath}/shop/scale`, { spec: { replicas: 3 } });
-  await merge(`${deploymentsPath}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
+  await mergePatch(`${deploymentsPath}/shop/scale`, { spec: { replicas: 3 } });
+  await mergePatch(`${deploymentsPath}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
   await call('DELETE', `${deploymentsPath}/shop`);
   t.strictSame(
     recordsOf('shop').map(({ subresource, isRollout }) => [subresource, isRollout === true]),
@@ -179,13 +179,13 @@ t.test('probe output of a pod with Secrets is redacted in the journal, but not i
       kept: 'Readiness probe failed: (not kept)',
     },
   ];
-  for (const { name, volumes, kept } of cases) {
+  for (const { name, volumes, kept: recordedMessage } of cases) {
     await call('POST', `${namespacePath}/pods`, { body: { metadata: { name }, spec: { ...podSpec, volumes } } });
     await call('GET', `${namespacePath}/pods`);
     const involvedObject = { kind: 'Pod', namespace: 'default', name, uid: recordsOf(name)[0]?.uid };
     const body = { metadata: { name }, involvedObject, type: 'Warning', reason: 'Unhealthy', message };
     t.has(await call('POST', `${namespacePath}/events`, { body }), { json: { message } });
-    t.has(recordsOf(name)[1], { object: { message: kept } });
+    t.has(recordsOf(name)[1], { object: { message: recordedMessage } });
   }
 });
 
@@ -193,6 +193,6 @@ t.test('a changed credential in a ConfigMap is reported by its key', async (t) =
   await call('POST', `${namespacePath}/configmaps`, {
     body: { metadata: { name: 'mixed' }, data: { DB_PW: 'a', colour: 'a' } },
   });
-  await merge(`${namespacePath}/configmaps/mixed`, { data: { DB_PW: 'b', colour: 'b' } });
+  await mergePatch(`${namespacePath}/configmaps/mixed`, { data: { DB_PW: 'b', colour: 'b' } });
   t.strictSame(recordsOf('mixed')[1]?.changedKeys, ['DB_PW']);
 });

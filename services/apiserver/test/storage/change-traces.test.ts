@@ -10,7 +10,7 @@ const user = (name: string, ...groups: string[]) => ({ name, groups });
 t.test('user writes are traced; reads, dry runs, Leases, Events and system components are not', async (t) => {
   const sampler = new WriteTraceSampler({ monotonicMs: () => 0 }, 1_000);
   const isTraced = (overrides: Partial<RequestHead>) =>
-    sampler.keeps({
+    sampler.shouldSample({
       method: 'PATCH',
       path: `${deploymentsPath}/web`,
       query: {},
@@ -38,7 +38,7 @@ t.test('the number of traced changes each second is limited', async (t) => {
   const sampler = new WriteTraceSampler({ monotonicMs: () => nowMs }, 3);
   const countTraced = () => {
     const request = { method: 'POST', path: deploymentsPath, query: {}, headers: {}, user: admin };
-    return Array.from({ length: 10 }, () => sampler.keeps(request)).filter(Boolean).length;
+    return Array.from({ length: 10 }, () => sampler.shouldSample(request)).filter(Boolean).length;
   };
   t.equal(countTraced(), 3);
   nowMs += 999;

@@ -7,10 +7,10 @@ import { packColdObjects } from '../../src/storage/cold-objects.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
 import { type ApiResult, admin, eventually, readyServer } from '../harness.js';
 
-const namespace = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 
 /** Returns the object as it appears in a list: without kind and apiVersion. */
-function itemOf({ text }: ApiResult): unknown {
+function asListItem({ text }: ApiResult): unknown {
   const { kind: _kind, apiVersion: _version, ...item } = JSON.parse(text);
   return item;
 }
@@ -22,23 +22,23 @@ t.test('earlier versions and Events are packed, and clients read them as before'
   const annotations = { text: 'ü'.repeat(20_000) };
   const metadata = { name: 'a', labels: { app: 'a' }, annotations };
   const spec = { containers: [{ name: 'main', image: 'pause' }] };
-  const startRevision = String((await call('GET', `${namespace}/pods`)).at('metadata.resourceVersion'));
-  const pod = await call('POST', `${namespace}/pods`, { body: { metadata, spec } });
-  await call('DELETE', `${namespace}/pods/a`);
+  const startRevision = String((await call('GET', `${namespacePath}/pods`)).at('metadata.resourceVersion'));
+  const pod = await call('POST', `${namespacePath}/pods`, { body: { metadata, spec } });
+  await call('DELETE', `${namespacePath}/pods/a`);
   const involvedObject = { kind: 'Pod', namespace: 'default', name: 'a' };
-  const event = await call('POST', `${namespace}/events`, { body: { metadata, involvedObject } });
+  const event = await call('POST', `${namespacePath}/events`, { body: { metadata, involvedObject } });
   const isPacked = (resource: string) =>
     packs.calls.some(({ args: [objects] }) => objects.some(({ key }) => key.includes(resource)));
   await eventually('both are packed', async () => isPacked('/pods/') && isPacked('/events/'));
 
   const fetchFirstItem = async (resource: string, query: Record<string, string>) =>
-    (await call('GET', `${namespace}/${resource}`, { query })).at('items.0');
+    (await call('GET', `${namespacePath}/${resource}`, { query })).at('items.0');
   const resourceVersion = String(pod.at('metadata.resourceVersion'));
-  t.strictSame(await fetchFirstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), itemOf(pod));
-  t.strictSame(await fetchFirstItem('events', { fieldSelector: 'involvedObject.name=a' }), itemOf(event));
+  t.strictSame(await fetchFirstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), asListItem(pod));
+  t.strictSame(await fetchFirstItem('events', { fieldSelector: 'involvedObject.name=a' }), asListItem(event));
   const stream = await createInProcessTransport(world, apiserver.handler, admin).stream({
     method: 'GET',
-    path: `${namespace}/pods`,
+    path: `${namespacePath}/pods`,
     query: { watch: 'true', resourceVersion: startRevision, labelSelector: 'app=a', timeoutSeconds: '1' },
   });
   let text = '';
@@ -50,7 +50,7 @@ t.test('earlier versions and Events are packed, and clients read them as before'
   t.strictSame(events[0], { type: 'ADDED', object: pod.json });
   t.has(events.at(-1), { type: 'DELETED', object: { metadata } });
   const headers = { 'content-type': 'application/merge-patch+json' };
-  const patched = await call('PATCH', `${namespace}/events/a`, { headers, body: { count: 2 } });
+  const patched = await call('PATCH', `${namespacePath}/events/a`, { headers, body: { count: 2 } });
   t.has(patched.json, { metadata, count: 2 });
 });
 

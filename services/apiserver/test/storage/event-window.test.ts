@@ -5,15 +5,15 @@ import t from 'tap';
 import { EventWindow } from '../../src/storage/event-window.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
 
-const mebibyte = new Uint8Array(2 ** 20);
+const mebibyteValue = new Uint8Array(2 ** 20);
 
 /** Returns a window with one event of 1 MiB for each revision from 1 to `count`. */
 function windowOf(count: number): EventWindow {
   const window = new EventWindow();
   for (let revision = 1; revision <= count; revision += 1) {
     const revisions = { createRevision: revision, modRevision: revision, version: 1 };
-    const kv = { key: Buffer.from(`/${revision}`), value: mebibyte, lease: 0n, ...revisions };
-    const current = new StoredObject(configMapKind, kv, mebibyte);
+    const kv = { key: Buffer.from(`/${revision}`), value: mebibyteValue, lease: 0n, ...revisions };
+    const current = new StoredObject(configMapKind, kv, mebibyteValue);
     window.add({ revision, current, previous: undefined, trace: undefined });
   }
   return window;

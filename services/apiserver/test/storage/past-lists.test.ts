@@ -61,9 +61,9 @@ t.test('a list at a past revision has the objects of that time, without reading 
 t.test('a revision that the store has compacted is refused', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const [{ revision } = { revision: '' }, , , { revision: later } = { revision: '' }] =
+  const [{ revision } = { revision: '' }, , , { revision: laterRevision } = { revision: '' }] =
     await writeHistory(server);
-  await server.store.compact(Number(later));
+  await server.store.compact(Number(laterRevision));
   const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
   t.equal((await server.call('GET', configMapsPath, { query: exactQuery })).code, 410);
 });

@@ -6,7 +6,7 @@ import t from 'tap';
 import { eventually, pick, readyServer, startServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
-const maps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const put = (store: Store, key: string, value: string) =>
   store.txn({ compare: [], success: [{ type: 'put', key: toBytes(key), value: toBytes(value) }], failure: [] });
@@ -20,20 +20,20 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   const server = await readyServer(store);
   t.teardown(() => server.stop());
   const { call } = server;
-  for (const name of ['one', 'two']) await call('POST', maps, { body: { metadata: { name } } });
+  for (const name of ['one', 'two']) await call('POST', configMapsPath, { body: { metadata: { name } } });
   await put(store, keyOf('two'), 'spoiled');
-  const warning = async () => (await call('GET', maps)).headers.warning ?? '';
+  const warning = async () => (await call('GET', configMapsPath)).headers.warning ?? '';
   await eventually('the warning appears', async () => (await warning()).includes('default/two'));
   t.match(await warning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
   const listNames = async () => {
-    const items = (await call('GET', maps)).at('items');
+    const items = (await call('GET', configMapsPath)).at('items');
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
   };
   t.strictSame(await listNames(), ['one']);
-  const corruptResponse = await call('GET', `${maps}/two`);
+  const corruptResponse = await call('GET', `${configMapsPath}/two`);
   t.equal(corruptResponse.code, 500);
   t.match(corruptResponse.at('message'), keyOf('two'));
-  const page = await call('GET', maps, { query: { limit: '1', resourceVersion: '0' } });
+  const page = await call('GET', configMapsPath, { query: { limit: '1', resourceVersion: '0' } });
   t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
   t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'only this kind warns');
 
@@ -49,14 +49,14 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
 t.test('a store that a newer version has written is not opened', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   await put(store, '/kubelab/format', '{"format":3}');
-  const newer = await startServer(store);
-  t.teardown(() => newer.stop());
-  const { name, message } = (await newer.apiserver.failed) ?? new Error('the apiserver did not fail');
+  const server = await startServer(store);
+  t.teardown(() => server.stop());
+  const { name, message } = (await server.apiserver.failed) ?? new Error('the apiserver did not fail');
   t.equal(name, 'NewerFormatError');
   t.match(
     message,
     /the store was written by a newer version .*format 3; .*up to format 2.*Nothing is damaged/,
   );
-  t.notOk(newer.apiserver.ready());
+  t.notOk(server.apiserver.ready());
   t.strictSame((await store.range({ key: toBytes('/registry/'), rangeEnd: toBytes('/registry0') })).kvs, []);
 });

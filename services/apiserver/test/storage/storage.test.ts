@@ -30,16 +30,16 @@ class CountingStore extends FaultyStore {
   rangeGate: Promise<void> = Promise.resolve();
   /**
    * Loses the response to the next transaction, which may be executed or not, and
-   * calls `meanwhile` before the error.
+   * calls `beforeError` before the error.
    */
-  loses: { readonly isExecuted: boolean; readonly meanwhile: () => Promise<unknown> } | undefined;
+  loseNextResponse: { readonly isExecuted: boolean; readonly beforeError: () => Promise<unknown> } | undefined;
 
   override async txn(request: TxnRequest): Promise<TxnResponse> {
-    const { loses } = this;
-    this.loses = undefined;
-    if (loses === undefined) return super.txn(request);
-    if (loses.isExecuted) await super.txn(request);
-    await loses.meanwhile();
+    const { loseNextResponse } = this;
+    this.loseNextResponse = undefined;
+    if (loseNextResponse === undefined) return super.txn(request);
+    if (loseNextResponse.isExecuted) await super.txn(request);
+    await loseNextResponse.beforeError();
     throw storeError('unavailable', { mayHaveExecuted: true });
   }
 
@@ -194,8 +194,8 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   const whole = sorted.all();
   t.strictSame(whole, slicedObjects);
   t.equal(sorted.all(), whole, 'all() returns the same array until an object changes');
-  const middle = names[Math.floor(names.length / 2)] ?? '';
-  t.equal(sorted.slice('/p/', `/p/${middle}`)[0]?.key, `/p/${names[names.indexOf(middle) + 1]}`);
+  const middleName = names[Math.floor(names.length / 2)] ?? '';
+  t.equal(sorted.slice('/p/', `/p/${middleName}`)[0]?.key, `/p/${names[names.indexOf(middleName) + 1]}`);
   t.strictSame(sorted.slice('/q/'), []);
 });
 
@@ -212,25 +212,25 @@ t.test('a write whose response is lost is applied exactly once, even with concur
     await store.put('ConfigMap', name);
   };
   const startRevision = await storage.currentRevision();
-  store.loses = { isExecuted: true, meanwhile: () => writeTwice('a') };
-  const made = await storage.create(configMapKind, makeConfigMap('a'), writeOptions);
-  t.equal(made.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
+  store.loseNextResponse = { isExecuted: true, beforeError: () => writeTwice('a') };
+  const createdObject = await storage.create(configMapKind, makeConfigMap('a'), writeOptions);
+  t.equal(createdObject.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
 
   const originalObject = await storage.get(configMapKind, 'default', 'a');
   if (originalObject === undefined) throw new Error('the object is missing');
-  store.loses = { isExecuted: true, meanwhile: () => writeTwice('a') };
+  store.loseNextResponse = { isExecuted: true, beforeError: () => writeTwice('a') };
   const replacedObject = await storage.replace(configMapKind, originalObject, { ...originalObject, data: { key: 'value' } }, writeOptions);
   t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
   const latestObject = await storage.get(configMapKind, 'default', 'a');
-  store.loses = { isExecuted: true, meanwhile: () => store.put('ConfigMap', 'a') };
+  store.loseNextResponse = { isExecuted: true, beforeError: () => store.put('ConfigMap', 'a') };
   t.ok(
     (await storage.remove(configMapKind, latestObject ?? originalObject, writeOptions)) > 0,
     'removed, then recreated by another writer',
   );
 
-  store.loses = { isExecuted: false, meanwhile: () => writeTwice('b') };
+  store.loseNextResponse = { isExecuted: false, beforeError: () => writeTwice('b') };
   await t.rejects(storage.create(configMapKind, makeConfigMap('b'), writeOptions), RacedError, 'another writer won');
-  store.loses = { isExecuted: false, meanwhile: async () => undefined };
+  store.loseNextResponse = { isExecuted: false, beforeError: async () => undefined };
   t.ok(await storage.create(configMapKind, makeConfigMap('c'), writeOptions), 'an unapplied write is retried');
 });

@@ -27,7 +27,7 @@ const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
 const stepsPerSeed = 120;
 const toBytes = (text: string) => Buffer.from(text);
 const keys = ['a', 'ab', 'b', 'c', 'ca', 'd'];
-const lease = 0x7001n;
+const leaseId = 0x7001n;
 
 class RequestGenerator {
   readonly #random: Random;
@@ -67,7 +67,7 @@ class RequestGenerator {
   }
 
   /** Returns a random revision close to the current one. */
-  near(): number {
+  nearbyRevision(): number {
     return Math.max(0, this.revision - this.#random.int(12) + this.pick([0, 0, 0, 2]));
   }
 
@@ -75,15 +75,15 @@ class RequestGenerator {
     return {
       ...this.range(),
       limit: this.pick([0, 0, 1, 2]),
-      revision: this.yes(4) ? this.near() : 0,
+      revision: this.yes(4) ? this.nearbyRevision() : 0,
       keysOnly: this.yes(4),
       countOnly: this.yes(5),
       sortTarget: this.pick(['key', 'key', 'version', 'createRevision', 'modRevision', 'value']),
       sortOrder: this.pick(['none', 'none', 'ascend', 'descend']),
-      minModRevision: this.yes(5) ? this.near() : 0,
-      maxModRevision: this.yes(5) ? this.near() : 0,
-      minCreateRevision: this.yes(8) ? this.near() : 0,
-      maxCreateRevision: this.yes(8) ? this.near() : 0,
+      minModRevision: this.yes(5) ? this.nearbyRevision() : 0,
+      maxModRevision: this.yes(5) ? this.nearbyRevision() : 0,
+      minCreateRevision: this.yes(8) ? this.nearbyRevision() : 0,
+      maxCreateRevision: this.yes(8) ? this.nearbyRevision() : 0,
     };
   }
 
@@ -98,7 +98,7 @@ class RequestGenerator {
       type,
       key: this.key(),
       value: ignoreValue && !this.yes(10) ? new Uint8Array() : toBytes(this.pick(['1', '2', '33', ''])),
-      lease: ignoreLease && !this.yes(10) ? 0n : this.pick([0n, 0n, 0n, lease]),
+      lease: ignoreLease && !this.yes(10) ? 0n : this.pick([0n, 0n, 0n, leaseId]),
       prevKv: this.yes(2),
       ignoreValue,
       ignoreLease,
@@ -109,8 +109,8 @@ class RequestGenerator {
     const commonFields = { ...this.range(), result: this.pick(['equal', 'notEqual', 'greater', 'less'] as const) };
     const target = this.pick(['version', 'createRevision', 'modRevision', 'lease', 'value'] as const);
     if (target === 'value') return { ...commonFields, target, bytes: toBytes(this.pick(['1', '2', '33', ''])) };
-    if (target === 'lease') return { ...commonFields, target, lease: this.pick([0n, lease]) };
-    return { ...commonFields, target, number: target === 'version' ? this.#random.int(4) : this.near() };
+    if (target === 'lease') return { ...commonFields, target, lease: this.pick([0n, leaseId]) };
+    return { ...commonFields, target, number: target === 'version' ? this.#random.int(4) : this.nearbyRevision() };
   }
 
   txn(depth = 0): TxnRequest {
@@ -126,7 +126,7 @@ class RequestGenerator {
  * Formats a response or error as text, without the IDs of cluster and member, the Raft
  * term, and the error's message.
  */
-async function outcome(operation: Promise<unknown>): Promise<string> {
+async function formatResult(operation: Promise<unknown>): Promise<string> {
   try {
     return canonicalJson(await operation);
   } catch (error) {
@@ -179,13 +179,13 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     await Promise.all([real.close(), memoryStore.close()]);
     await etcd.stop();
   });
-  for (const store of [real, memoryStore]) await store.leaseGrant({ id: lease, ttl: 600 });
+  for (const store of [real, memoryStore]) await store.leaseGrant({ id: leaseId, ttl: 600 });
   for (const seed of seeds) {
     const initialRevision = (await memoryStore.status()).header.revision;
     const prefix = `/${seed}/`;
     const generator = new RequestGenerator(createSimulation({ seed }).random, prefix);
     const runOnBoth = (operation: (store: Store) => Promise<unknown>) =>
-      Promise.all([outcome(operation(memoryStore)), outcome(operation(real))]);
+      Promise.all([formatResult(operation(memoryStore)), formatResult(operation(real))]);
     for (let step = 0; step < stepsPerSeed; step += 1) {
       generator.revision = (await memoryStore.status()).header.revision;
       const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();
@@ -217,16 +217,16 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       t.equal(memoryResult, etcdResult, `seed ${seed}: compaction`);
     }
     const listLeaseKeys = async (store: Store) =>
-      (await store.leaseTimeToLive(lease, { keys: true })).keys.map(String).sort();
+      (await store.leaseTimeToLive(leaseId, { keys: true })).keys.map(String).sort();
     t.strictSame(await listLeaseKeys(memoryStore), await listLeaseKeys(real), `seed ${seed}: keys of the lease`);
   }
   const revokeAndList = async (store: Store) => {
-    await store.leaseRevoke(lease);
+    await store.leaseRevoke(leaseId);
     return store.range({ key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')) });
   };
   t.equal(
-    await outcome(revokeAndList(memoryStore)),
-    await outcome(revokeAndList(real)),
+    await formatResult(revokeAndList(memoryStore)),
+    await formatResult(revokeAndList(real)),
     'the state after a revocation',
   );
 });

@@ -6,7 +6,7 @@ import { readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const container = { name: 'c', image: 'i:1' };
 const labels = { a: 'b' };
 
@@ -18,11 +18,11 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.equal(response.code, 201, String(response.at('message')));
     return response;
   };
-  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: merge });
+  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: mergePatchHeaders });
 
   t.test('requests and host ports are defaulted in pods, but not in pod templates', async (t) => {
-    const limited = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
-    const spec = { hostNetwork: true, containers: [limited] };
+    const limitedContainer = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
+    const spec = { hostNetwork: true, containers: [limitedContainer] };
     const pod = await create(`${v1}/pods`, { metadata: { name: 'limited' }, spec });
     t.match(pod.at('spec.containers'), [
       { resources: { requests: { cpu: '1' } }, ports: [{ hostPort: 80 }] },
@@ -59,16 +59,16 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('a Job without labels gets the labels of its pod template', async (t) => {
-    const jobs = '/apis/batch/v1/namespaces/default/jobs';
+    const jobsPath = '/apis/batch/v1/namespaces/default/jobs';
     const spec = {
       template: { metadata: { labels }, spec: { containers: [container], restartPolicy: 'Never' } },
     };
-    t.match((await create(jobs, { metadata: { name: 'j' }, spec })).at('metadata.labels'), {
+    t.match((await create(jobsPath, { metadata: { name: 'j' }, spec })).at('metadata.labels'), {
       a: 'b',
       'job-name': 'j',
     });
     t.strictSame(
-      (await create(jobs, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'),
+      (await create(jobsPath, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'),
       labels,
     );
   });
@@ -100,15 +100,15 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('replacing a Lease requires a resourceVersion', async (t) => {
-    const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
+    const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
     const body = { metadata: { name: 'l' }, spec: { holderIdentity: 'a' } };
-    const createResponse = await server.call('PUT', `${leases}/l`, { body });
+    const createResponse = await server.call('PUT', `${leasesPath}/l`, { body });
     t.equal(createResponse.code, 201);
     t.match(
-      (await server.call('PUT', `${leases}/l`, { body })).at('message'),
+      (await server.call('PUT', `${leasesPath}/l`, { body })).at('message'),
       /must be specified for an update/,
     );
-    t.equal((await server.call('PUT', `${leases}/l`, { body: createResponse.json })).code, 200);
+    t.equal((await server.call('PUT', `${leasesPath}/l`, { body: createResponse.json })).code, 200);
   });
 
   t.test('a budget with an empty selector protects all pods', async (t) => {
@@ -143,7 +143,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const post = (path: string, body: object, query = {}) => server.call('POST', path, { body, query });
-  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: merge });
+  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: mergePatchHeaders });
   const headers = { 'content-type': 'application/apply-patch+yaml' };
   const apply = (path: string, fieldManager: string, body: object) =>
     server.call('PATCH', path, { body, headers, query: { fieldManager } });
@@ -162,14 +162,14 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   };
 
   t.test('a create with a resourceVersion fails only when it reaches the storage', async (t) => {
-    const maps = `${v1}/configmaps`;
+    const configMapsPath = `${v1}/configmaps`;
     const metadata = { name: 'versioned', resourceVersion: '5' };
-    t.match(await post(maps, { metadata }, { dryRun: 'All' }), { code: 201, json: { metadata } });
-    t.equal((await post(maps, { metadata, data: { '.': '' } })).code, 422);
-    t.equal((await post(maps, { metadata })).code, 500);
-    t.equal((await post(maps, { metadata: { name: 'zero', resourceVersion: '0' } })).code, 201);
+    t.match(await post(configMapsPath, { metadata }, { dryRun: 'All' }), { code: 201, json: { metadata } });
+    t.equal((await post(configMapsPath, { metadata, data: { '.': '' } })).code, 422);
+    t.equal((await post(configMapsPath, { metadata })).code, 500);
+    t.equal((await post(configMapsPath, { metadata: { name: 'zero', resourceVersion: '0' } })).code, 201);
     t.equal(
-      (await apply(`${maps}/versioned`, 'm', { apiVersion: 'v1', kind: 'ConfigMap', metadata })).code,
+      (await apply(`${configMapsPath}/versioned`, 'm', { apiVersion: 'v1', kind: 'ConfigMap', metadata })).code,
       201,
     );
   });
@@ -200,20 +200,20 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   t.test('an ownerReference is owned as a whole, also in entries that list its fields', async (t) => {
     const path = `${deploymentsPath}/owned`;
     const owner = { apiVersion: 'v1', kind: 'Secret', name: 's', uid: 'u' };
-    const ownedBy = (...ownerReferences: object[]) => ({
+    const deploymentOwnedBy = (...ownerReferences: object[]) => ({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata: { name: 'owned', ownerReferences },
     });
-    const controlledDeployment = ownedBy({ ...owner, controller: true });
+    const controlledDeployment = deploymentOwnedBy({ ...owner, controller: true });
     const ownerFields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
     await post(deploymentsPath, { ...makeDeployment('owned'), ...controlledDeployment });
     await setEntry(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
-    const applyResponse = await apply(path, 'old', ownedBy(owner));
+    const applyResponse = await apply(path, 'old', deploymentOwnedBy(owner));
     t.strictSame(applyResponse.at('metadata.ownerReferences'), [owner]);
     t.strictSame(applyResponse.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': ownerFields({}) });
     t.match((await apply(path, 'other', controlledDeployment)).at('message'), /ownerReferences\[uid="u"\]$/);
-    t.equal((await apply(path, 'old', ownedBy())).at('metadata.ownerReferences'), undefined);
+    t.equal((await apply(path, 'old', deploymentOwnedBy())).at('metadata.ownerReferences'), undefined);
   });
 
   t.test("annotation changes increment a Deployment's generation, except through /status", async (t) => {
@@ -234,11 +234,11 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   });
 
   t.test('a resize may lower a memory limit, and is rounded', async (t) => {
-    const limited = (memory: string, cpu: string) => ({
+    const specWithLimits = (memory: string, cpu: string) => ({
       containers: [{ ...container, resources: { limits: { memory, cpu } } }],
     });
-    await post(`${v1}/pods`, { metadata: { name: 'sized' }, spec: limited('2Gi', '1') });
-    const resized = await patch(`${v1}/pods/sized/resize`, { spec: limited('1Gi', '0.0001') });
+    await post(`${v1}/pods`, { metadata: { name: 'sized' }, spec: specWithLimits('2Gi', '1') });
+    const resized = await patch(`${v1}/pods/sized/resize`, { spec: specWithLimits('1Gi', '0.0001') });
     t.strictSame(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
   });
 
@@ -287,8 +287,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const withConditions = (...types: string[]) => ({
       conditions: types.map((type) => ({ type, status: 'True' })),
     });
-    const [earlierTime, later] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
-    const completeStatus = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: later };
+    const [earlierTime, laterTime] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
+    const completeStatus = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: laterTime };
     const steps: [status: object, answer: RegExp][] = [
       [
         withConditions('Complete'),
@@ -300,7 +300,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
       [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
       [{ startTime: earlierTime, failed: 1, active: 1 }, /^accepted$/],
-      [{ startTime: later, failed: 0 }, /cannot decrease the failed counter.*startTime cannot be removed/],
+      [{ startTime: laterTime, failed: 0 }, /cannot decrease the failed counter.*startTime cannot be removed/],
       [completeStatus, /active>0 is invalid/],
       [{ ...completeStatus, active: 0 }, /^accepted$/],
       [{ completionTime: earlierTime }, /immutable/],

@@ -34,16 +34,16 @@ t.test('the response to a write equals the object that a read returns', async (t
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const maps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const body = { data: { b: 'ü\n"' }, metadata: { labels: { a: 'b' }, name: 'a' } };
-  const made = await call('POST', maps, { body });
-  const getResponse = await call('GET', `${maps}/a`);
-  t.strictSame(made.json, getResponse.json);
-  t.match(made.text, /\}\n$/);
-  const patchResponse = await call('PATCH', `${maps}/a`, {
+  const createResponse = await call('POST', configMapsPath, { body });
+  const getResponse = await call('GET', `${configMapsPath}/a`);
+  t.strictSame(createResponse.json, getResponse.json);
+  t.match(createResponse.text, /\}\n$/);
+  const patchResponse = await call('PATCH', `${configMapsPath}/a`, {
     body: { data: { c: 'd' } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
-  t.not(patchResponse.at('metadata.resourceVersion'), made.at('metadata.resourceVersion'));
-  t.strictSame(patchResponse.json, (await call('GET', `${maps}/a`)).json);
+  t.not(patchResponse.at('metadata.resourceVersion'), createResponse.at('metadata.resourceVersion'));
+  t.strictSame(patchResponse.json, (await call('GET', `${configMapsPath}/a`)).json);
 });

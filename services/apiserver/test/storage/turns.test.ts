@@ -34,18 +34,18 @@ const storedPods = Array.from({ length: podCount }, (_, index) => ({
 function createCountingClock() {
   let nowMs = 0;
   let turns = 0;
-  let longestMs = 0;
+  let longestTurnMs = 0;
   let turnStartMs = 0;
   return {
     turns: () => turns,
-    longestMs: () => longestMs,
+    longestTurnMs: () => longestTurnMs,
     monotonicMs: () => {
       nowMs += 1;
       return nowMs;
     },
     turn: async () => {
       turns += 1;
-      longestMs = Math.max(longestMs, nowMs - turnStartMs);
+      longestTurnMs = Math.max(longestTurnMs, nowMs - turnStartMs);
       turnStartMs = nowMs;
     },
   };
@@ -56,7 +56,7 @@ t.test('a long range is decoded in several event loop turns', async (t) => {
   const { objects } = await decodeAll(podKind, storedPods, new Pace(clock));
   t.equal(objects.length, podCount);
   t.ok(clock.turns() >= podCount / 10, `${clock.turns()} turns`);
-  t.ok(clock.longestMs() <= 10, `${clock.longestMs()} pieces in one turn`);
+  t.ok(clock.longestTurnMs() <= 10, `${clock.longestTurnMs()} pieces in one turn`);
 });
 
 t.test('a long list of any format is sent in pieces of limited size', async (t) => {
@@ -86,17 +86,17 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
       t.fail(`${accept}: one piece`);
       continue;
     }
-    let longest = 0;
+    let largestChunkBytes = 0;
     const watched = (async function* () {
       for await (const chunk of body) {
-        longest = Math.max(longest, chunk.bytes.byteLength);
+        largestChunkBytes = Math.max(largestChunkBytes, chunk.bytes.byteLength);
         yield chunk;
       }
     })();
     const fullBody = await collectBody(watched);
     t.ok(clock.turns() >= podCount / 10, `${accept}: ${clock.turns()} turns`);
-    t.ok(clock.longestMs() <= 10, `${accept}: ${clock.longestMs()} pieces in one turn`);
-    t.ok(longest <= 160 * 1024, `${accept}: ${longest} bytes at once`);
+    t.ok(clock.longestTurnMs() <= 10, `${accept}: ${clock.longestTurnMs()} pieces in one turn`);
+    t.ok(largestChunkBytes <= 160 * 1024, `${accept}: ${largestChunkBytes} bytes at once`);
     t.ok(fullBody.byteLength > podCount * 100);
   }
 });

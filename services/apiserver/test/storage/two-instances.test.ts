@@ -4,9 +4,9 @@ import { type ApiResult, pick, readyServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const servicesPath = '/api/v1/namespaces/default/services';
-const merge = { 'content-type': 'application/merge-patch+json' };
+const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
-function items(response: ApiResult): readonly unknown[] {
+function itemsOf(response: ApiResult): readonly unknown[] {
   const found = response.at('items');
   return Array.isArray(found) ? found : [];
 }
@@ -18,31 +18,31 @@ t.test('two apiservers that share a store', async (t) => {
   t.teardown(() => secondServer.stop());
   const servers = [firstServer, secondServer];
   const otherServerFor = (index: number) => servers[(index + 1) % 2] ?? firstServer;
-  const instance = (index: number) => servers[index % 2] ?? firstServer;
+  const serverFor = (index: number) => servers[index % 2] ?? firstServer;
 
   t.test(
     'objects that one apiserver writes can be read, listed, selected and paged at the other',
     async (t) => {
       for (let index = 0; index < 20; index += 1) {
         const name = `w${index}`;
-        const createResponse = await instance(index).call('POST', configMapsPath, {
+        const createResponse = await serverFor(index).call('POST', configMapsPath, {
           body: { metadata: { name, labels: { at: `${index}` } } },
         });
         t.equal(createResponse.code, 201);
-        const [getResponse, listed, selected, paged] = await Promise.all([
+        const [getResponse, fullList, selected, paged] = await Promise.all([
           otherServerFor(index).call('GET', `${configMapsPath}/${name}`),
           otherServerFor(index).call('GET', configMapsPath),
           otherServerFor(index).call('GET', configMapsPath, { query: { labelSelector: `at=${index}` } }),
           otherServerFor(index).call('GET', configMapsPath, { query: { limit: '1' } }),
         ]);
         t.equal(getResponse.code, 200);
-        t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
-        t.equal(items(selected).length, 1);
+        t.ok(itemsOf(fullList).some((item) => pick(item, 'metadata.name') === name));
+        t.equal(itemsOf(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
-        await instance(index).call('DELETE', `${configMapsPath}/${name}`);
+        await serverFor(index).call('DELETE', `${configMapsPath}/${name}`);
         t.equal((await otherServerFor(index).call('GET', `${configMapsPath}/${name}`)).code, 404);
         t.notOk(
-          items(await otherServerFor(index).call('GET', configMapsPath)).some((item) => pick(item, 'metadata.name') === name),
+          itemsOf(await otherServerFor(index).call('GET', configMapsPath)).some((item) => pick(item, 'metadata.name') === name),
         );
       }
     },
@@ -57,14 +57,14 @@ t.test('two apiservers that share a store', async (t) => {
       query: { continue: String(page.at('metadata.continue')) },
     });
     t.equal(remainingPage.at('metadata.resourceVersion'), page.at('metadata.resourceVersion'));
-    t.notOk(items(remainingPage).some((item) => pick(item, 'metadata.name') === 'p0'));
-    t.ok(items(remainingPage).some((item) => pick(item, 'metadata.name') === 'p3'));
+    t.notOk(itemsOf(remainingPage).some((item) => pick(item, 'metadata.name') === 'p0'));
+    t.ok(itemsOf(remainingPage).some((item) => pick(item, 'metadata.name') === 'p3'));
   });
 
   t.test('generated names are unique', async (t) => {
     const responses = await Promise.all(
       Array.from({ length: 100 }, (_, index) =>
-        instance(index).call('POST', configMapsPath, { body: { metadata: { generateName: 'g-' } } }),
+        serverFor(index).call('POST', configMapsPath, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
     t.strictSame(new Set(responses.map(({ code }) => code)), new Set([201]));
@@ -75,7 +75,7 @@ t.test('two apiservers that share a store', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
     const responses = await Promise.all(
       Array.from({ length: 40 }, (_, index) =>
-        instance(index).call('POST', servicesPath, { body: { metadata: { name: `s${index}` }, spec } }),
+        serverFor(index).call('POST', servicesPath, { body: { metadata: { name: `s${index}` }, spec } }),
       ),
     );
     t.strictSame(new Set(responses.map(({ code }) => code)), new Set([201]));
@@ -88,7 +88,7 @@ t.test('two apiservers that share a store', async (t) => {
     const fixedPortSpec = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
       Array.from({ length: 10 }, (_, index) =>
-        instance(index).call('POST', servicesPath, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
+        serverFor(index).call('POST', servicesPath, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
       ),
     );
     t.equal(raced.filter(({ code }) => code === 201).length, 1);
@@ -99,7 +99,7 @@ t.test('two apiservers that share a store', async (t) => {
   t.test('a write that loses a race is retried only if its client still waits', async (t) => {
     await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'contended' } } });
     const patch = (value: string, signal: AbortSignal): Promise<ApiResult> =>
-      firstServer.call('PATCH', `${configMapsPath}/contended`, { body: { data: { value } }, headers: merge, signal });
+      firstServer.call('PATCH', `${configMapsPath}/contended`, { body: { data: { value } }, headers: mergePatchHeaders, signal });
     const abandonedPatches = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
     t.equal((await patch('new', new AbortController().signal)).code, 200);
     t.ok((await Promise.all(abandonedPatches)).filter(({ code }) => code === 504).length >= 7);
@@ -110,9 +110,9 @@ t.test('two apiservers that share a store', async (t) => {
     await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
       Array.from({ length: 30 }, (_, index) =>
-        instance(index).call('PATCH', `${configMapsPath}/counter`, {
+        serverFor(index).call('PATCH', `${configMapsPath}/counter`, {
           body: { data: { [`k${index}`]: 'v' } },
-          headers: merge,
+          headers: mergePatchHeaders,
         }),
       ),
     );

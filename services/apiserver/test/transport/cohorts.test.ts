@@ -17,9 +17,9 @@ t.test('requests of one event loop turn run in groups of eight, all within that 
   for (let n = 0; n < 10; n += 1) void runRequest();
   await new Promise((resolve) => setImmediate(resolve));
   t.equal(steps.join(''), `${'a'.repeat(8)}${'b'.repeat(8)}aabb`);
-  const later = runRequest();
+  const laterRequest = runRequest();
   await Promise.resolve();
   t.equal(steps.length, 20, 'a later request does not join a group that has begun');
-  await later;
+  await laterRequest;
   t.equal(steps.length, 22);
 });

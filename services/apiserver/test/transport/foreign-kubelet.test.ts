@@ -70,10 +70,10 @@ t.test('kubelet errors are reported with their cause, and redirects are not foll
     urls.push(url);
     response.writeHead(kubeletStatusCode, { location: '/elsewhere' }).end('no');
   });
-  const log = () => server.call('GET', `${podsPath}/strict/log`, { query: { tailLines: '3' } });
-  t.match((await log()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
+  const getLogs = () => server.call('GET', `${podsPath}/strict/log`, { query: { tailLines: '3' } });
+  t.match((await getLogs()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
   kubeletStatusCode = 302;
-  t.match((await log()).json, { code: 500, message: /status 302/ });
+  t.match((await getLogs()).json, { code: 500, message: /status 302/ });
   t.strictSame(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
 });
 
@@ -96,9 +96,9 @@ t.test('a kubelet that does not respond causes an error', async (t) => {
     telemetry: silentTelemetry(world, 'apiserver', 'apiserver-0'),
     links: createLinks(),
   };
-  const link = httpsLink({ context, tls, nodeName: 'frozen', address });
-  await t.rejects(link.usage(50), { code: 'unavailable', message: /no answer within 0.05 s/ });
-  const stream = link.port({ namespace: 'default', pod: 'frozen', uid: '1' }, 80);
-  link.close();
+  const kubeletLink = httpsLink({ context, tls, nodeName: 'frozen', address });
+  await t.rejects(kubeletLink.usage(50), { code: 'unavailable', message: /no answer within 0.05 s/ });
+  const stream = kubeletLink.port({ namespace: 'default', pod: 'frozen', uid: '1' }, 80);
+  kubeletLink.close();
   await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
 });

@@ -109,10 +109,10 @@ t.test('HTTP/2', async (t) => {
     const responded = once(stream, 'response');
     await once(stream, 'continue');
     stream.end(JSON.stringify({ metadata: { name: 'late' } }));
-    const [late] = await responded;
-    t.equal(late[':status'], 201);
-    const many = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`x-${index}`, 'a']));
-    t.equal((await sendRequest(client, { ':path': '/version', ...many })).head[':status'], 200);
+    const [responseHeaders] = await responded;
+    t.equal(responseHeaders[':status'], 201);
+    const manyHeaders = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`x-${index}`, 'a']));
+    t.equal((await sendRequest(client, { ':path': '/version', ...manyHeaders })).head[':status'], 200);
   });
 
   t.test('the proxy forwards repeated headers, and reports a truncated response', async (t) => {
@@ -132,8 +132,8 @@ t.test('HTTP/2', async (t) => {
     await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'near' } } });
     const addresses = [{ type: 'InternalIP', address: '127.0.0.1' }];
     const status = { addresses, daemonEndpoints: { kubeletEndpoint: { Port: 10250 } } };
-    const merge = { 'content-type': 'application/merge-patch+json' };
-    await server.call('PATCH', '/api/v1/nodes/near/status', { body: { status }, headers: merge });
+    const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
+    await server.call('PATCH', '/api/v1/nodes/near/status', { body: { status }, headers: mergePatchHeaders });
     const { head } = await sendRequest(client, { ':path': `/api/v1/nodes/near:${port}/proxy/` });
     t.match(head, { ':status': 200, 'x-content-type-options': 'nosniff, nosniff' });
     t.strictSame(head['set-cookie'], ['a=1', 'b=2']);
@@ -155,8 +155,8 @@ t.test('HTTP/2', async (t) => {
     const anonymousSession = connect(url, { ca: server.caPem });
     t.teardown(() => anonymousSession.destroy());
     t.equal((await sendRequest(anonymousSession, { ':path': configMapsPath })).head[':status'], 403);
-    const invalid = { ':path': configMapsPath, authorization: 'Bearer nonsense' };
-    t.equal((await sendRequest(anonymousSession, invalid)).head[':status'], 401);
+    const invalidTokenRequest = { ':path': configMapsPath, authorization: 'Bearer nonsense' };
+    t.equal((await sendRequest(anonymousSession, invalidTokenRequest)).head[':status'], 401);
   });
 });
 
@@ -167,16 +167,16 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem };
   const client = connect(url, tls);
   const configMapsPath = '/api/v1/namespaces/default/configmaps';
-  const json = { 'content-type': 'application/json' };
+  const jsonHeaders = { 'content-type': 'application/json' };
   const watch = client.request({ ':path': `${configMapsPath}?watch=1` });
-  const http2Create = client.request({ ':method': 'POST', ':path': configMapsPath, ...json, expect: '100-continue' });
+  const http2Create = client.request({ ':method': 'POST', ':path': configMapsPath, ...jsonHeaders, expect: '100-continue' });
   const agent = new Agent({ keepAlive: true });
   const http1Request = (path: string, options: RequestOptions) =>
     request(`${url}${path}`, { ...tls, agent, ...options });
   const http1Watch = http1Request(`${configMapsPath}?watch=1`, {});
   const http1Create = http1Request(configMapsPath, {
     method: 'POST',
-    headers: { ...json, expect: '100-continue' },
+    headers: { ...jsonHeaders, expect: '100-continue' },
   });
   http1Watch.end();
   http1Create.flushHeaders();
@@ -214,11 +214,11 @@ t.test('a stopping server closes watches and followed logs, but does not truncat
   const streams = new OpenStreams();
   async function* body() {}
   const response = { code: 200, headers: {}, body: body() };
-  const log = { ...response, messages: 'bytes' } as const;
+  const logReply = { ...response, messages: 'bytes' } as const;
   const cases = [
     ['a watch', { ...response, messages: 'events' }, {}, true],
-    ['a followed log', log, { follow: ['true'] }, true],
-    ['a log', log, {}, false],
+    ['a followed log', logReply, { follow: ['true'] }, true],
+    ['a log', logReply, {}, false],
     ['a download from a pod', response, {}, false],
   ] as const;
   const requests = cases.map(([, reply, query]) => {

@@ -107,13 +107,13 @@ t.test('HTTPS', async (t) => {
     if (pair === undefined || reader === undefined) throw new Error('no certificate');
     const podsPath = '/api/v1/namespaces/default/pods';
     const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-    const json = 'application/json';
+    const jsonType = 'application/json';
     for (const [who, path, type, bytes, expected] of [
-      [reader, podsPath, json, 2 ** 20, 403],
-      [pair, podsPath, json, 3 * 2 ** 20 + 1, 413],
+      [reader, podsPath, jsonType, 2 ** 20, 403],
+      [pair, podsPath, jsonType, 3 * 2 ** 20 + 1, 413],
       [pair, podsPath, 'application/yaml', 2 * 2 ** 20, 413],
       [reader, reviews, 'application/yaml', 300_000, 413],
-      [reader, '/healthz', json, 2 ** 20, 200],
+      [reader, '/healthz', jsonType, 2 ** 20, 200],
     ] as const) {
       const headers = { 'content-type': type, 'content-length': String(bytes) };
       // Without permission, the request is rejected before the client sends its body.
@@ -153,10 +153,10 @@ t.test('HTTPS', async (t) => {
       const headers = { 'content-type': 'application/json' };
       return sendRequest(server, podsPath, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
     };
-    const many = Array.from({ length: bodyMemoryMax / bodyBytes + 1 });
-    const anonymousUploads = await Promise.all(many.map(() => startUpload(undefined)));
+    const uploadSlots = Array.from({ length: bodyMemoryMax / bodyBytes + 1 });
+    const anonymousUploads = await Promise.all(uploadSlots.map(() => startUpload(undefined)));
     t.equal((await post(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
-    const authorizedUploads = await Promise.all(many.map(() => startUpload(pair)));
+    const authorizedUploads = await Promise.all(uploadSlots.map(() => startUpload(pair)));
     await eventually('refused', async () => {
       const response = await post(bodyBytes);
       return response.code === 429 && response.headers['retry-after'] === '1';
@@ -188,10 +188,10 @@ t.test('HTTPS', async (t) => {
       return process.memoryUsage().heapUsed;
     };
     const heapBefore = used();
-    const long = 'x'.repeat(900_000);
+    const longText = 'x'.repeat(900_000);
     for (let count = 0; count < 30; count += 1) {
-      t.equal((await sendRequest(server, `/version?${long}`)).code, 200);
-      t.equal((await sendRequest(server, `/apis/${long}/v1/things`)).code, 403);
+      t.equal((await sendRequest(server, `/version?${longText}`)).code, 200);
+      t.equal((await sendRequest(server, `/apis/${longText}/v1/things`)).code, 403);
     }
     const retainedMiB = (used() - heapBefore) / 2 ** 20;
     t.ok(retainedMiB < 15, `${retainedMiB} MiB of 54`);
@@ -226,13 +226,13 @@ t.test('HTTPS', async (t) => {
       });
       t.match(response.headers.traceparent, /^00-0af7651916cd43dd8448eb211c80319c-/);
       t.match(response.headers['audit-id'], /./);
-      const made = await sendRequest(server, '/api/v1/namespaces/default/configmaps', {
+      const createResponse = await sendRequest(server, '/api/v1/namespaces/default/configmaps', {
         pair,
         method: 'POST',
         body: '{"metadata":{"name":"told"}}',
         headers: { 'content-type': 'application/json' },
       });
-      t.match(made.headers.traceparent, /-01$/, "a client's write is traced even without a traceparent");
+      t.match(createResponse.headers.traceparent, /-01$/, "a client's write is traced even without a traceparent");
       t.match((await sendRequest(server, '/version?pretty=true', { pair })).text, /^\{\n {2}"/);
       const data = { big: 'x'.repeat(200_000) };
       await server.call('POST', '/api/v1/namespaces/default/configmaps', {
@@ -266,9 +266,9 @@ t.test('HTTPS', async (t) => {
     const body = JSON.stringify({ metadata: { name: 'warned' }, Größe: 1, 漢: 2, 'a"b': 3 });
     const headers = { 'content-type': 'application/json' };
     const path = '/api/v1/namespaces/default/configmaps?fieldValidation=Warn';
-    const made = await sendRequest(server, path, { pair, method: 'POST', headers, body });
-    t.equal(made.code, 201);
-    const text = Buffer.from(String(made.headers.warning), 'latin1').toString();
+    const createResponse = await sendRequest(server, path, { pair, method: 'POST', headers, body });
+    t.equal(createResponse.code, 201);
+    const text = Buffer.from(String(createResponse.headers.warning), 'latin1').toString();
     for (const field of ['Größe', '漢', 'a\\"b']) t.match(text, `unknown field \\"${field}\\"`);
   });
 

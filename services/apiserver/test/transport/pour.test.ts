@@ -4,12 +4,12 @@ import { pipeBody } from '../../src/streaming/pour.js';
 
 t.test('piping a body under backpressure does not leak event listeners', async (t) => {
   let received = 0;
-  let listeners = 0;
+  let peakListenerCount = 0;
   const reader = new Writable({
     highWaterMark: 1,
     write(chunk: Uint8Array, _encoding, done) {
       received += chunk.byteLength;
-      listeners = Math.max(listeners, this.listenerCount('close'));
+      peakListenerCount = Math.max(peakListenerCount, this.listenerCount('close'));
       setImmediate(done);
     },
   });
@@ -18,5 +18,5 @@ t.test('piping a body under backpressure does not leak event listeners', async (
   }
   await pipeBody(body(), reader);
   t.equal(received, 500);
-  t.ok(listeners < 5, `${listeners} listeners`);
+  t.ok(peakListenerCount < 5, `${peakListenerCount} listeners`);
 });

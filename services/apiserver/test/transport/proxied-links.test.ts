@@ -4,7 +4,7 @@ import t from 'tap';
 import { HtmlLinkRewriter, proxiedLink } from '../../src/streaming/proxied-links.js';
 
 const prefix = '/api/v1/namespaces/default/pods/web/proxy';
-const links = { prefix, targetHost: '10.1.0.7:80', clientHost: '127.0.0.1:6443' };
+const linkContext = { prefix, targetHost: '10.1.0.7:80', clientHost: '127.0.0.1:6443' };
 
 t.test('absolute links to the proxied server get the proxy prefix', async (t) => {
   for (const [link, expected] of [
@@ -23,11 +23,11 @@ t.test('absolute links to the proxied server get the proxy prefix', async (t) =>
     [`https://127.0.0.1:6443${prefix}/a`, `https://127.0.0.1:6443${prefix}/a`],
     [`${prefix}/a`, `${prefix}/a`],
   ] as const)
-    t.equal(proxiedLink(link, links), expected, link);
+    t.equal(proxiedLink(link, linkContext), expected, link);
 });
 
 t.test('the prefix cannot close the attribute that contains a link', async (t) => {
-  const quoting = { ...links, prefix: "/api/v1/namespaces/default/pods/web:'onclick='x/proxy" };
+  const quoting = { ...linkContext, prefix: "/api/v1/namespaces/default/pods/web:'onclick='x/proxy" };
   const page = new HtmlLinkRewriter((link) => proxiedLink(link, quoting));
   const expected = "<a href='/api/v1/namespaces/default/pods/web:%27onclick=%27x/proxy/next'>";
   t.equal(page.push("<a href='/next'>"), expected);
@@ -45,7 +45,7 @@ t.test('only link attributes are rewritten, regardless of chunk boundaries', asy
     .replace('=/bare', '=P/bare')
     .replace('"/map"', '"P/map"')
     .replace('"/form"', '"P/form"');
-  const rewrite = (link: string) => proxiedLink(link, { ...links, prefix: 'P' });
+  const rewrite = (link: string) => proxiedLink(link, { ...linkContext, prefix: 'P' });
   for (const size of [1, 2, 3, 7, 50, page.length]) {
     const reader = new HtmlLinkRewriter(rewrite);
     let text = '';

@@ -23,11 +23,11 @@ const page = '<a href="/next">é</a>';
  * WebSocket.
  */
 async function startPodServer(): Promise<{ server: Server; port: number }> {
-  const server = createServer((incoming, response) => {
+  const server = createServer((incomingRequest, response) => {
     const hash = createHash('sha256');
-    incoming.on('data', (chunk: Buffer) => hash.update(chunk));
-    incoming.on('end', () => {
-      const { method, url = '', headers } = incoming;
+    incomingRequest.on('data', (chunk: Buffer) => hash.update(chunk));
+    incomingRequest.on('end', () => {
+      const { method, url = '', headers } = incomingRequest;
       if (url.startsWith('/page')) response.setHeader('content-type', 'text/html; charset=utf-8');
       if (url.startsWith('/page.gz')) response.setHeader('content-encoding', 'gzip');
       if (url.startsWith('/page')) return void response.end(url === '/page.gz' ? gzipSync(page) : page);
@@ -90,8 +90,8 @@ interface HttpsResponse {
 
 async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void> {
   const { certPem: cert, keyPem: key } = server.identities['apiserver-0'] ?? {};
-  const webhookServer = createSecureServer({ cert, key }, async (incoming, reply) => {
-    const review = (await json(incoming)) as { request: { uid: string } };
+  const webhookServer = createSecureServer({ cert, key }, async (incomingRequest, reply) => {
+    const review = (await json(incomingRequest)) as { request: { uid: string } };
     const response = { uid: review.request.uid, allowed: false, status: { message: 'says the pod' } };
     reply.end(JSON.stringify({ ...review, response }));
   });
@@ -156,15 +156,15 @@ t.test('proxy and log subresources', async (t) => {
   const sendRequest = (path: string, method = 'GET', body?: Uint8Array) =>
     new Promise<HttpsResponse>((resolve, reject) => {
       const headers = { 'x-remote-user': 'somebody-else' };
-      const outgoing = request({ host: '127.0.0.1', port, path, method, headers, agent: false, ...tls });
-      outgoing.on('error', reject);
-      outgoing.on('response', async (response) => {
+      const clientRequest = request({ host: '127.0.0.1', port, path, method, headers, agent: false, ...tls });
+      clientRequest.on('error', reject);
+      clientRequest.on('response', async (response) => {
         const chunks: Buffer[] = [];
         for await (const chunk of response) chunks.push(chunk);
         const { statusCode: code = 0, headers } = response;
         resolve({ code, headers, text: Buffer.concat(chunks).toString() });
       });
-      outgoing.end(body);
+      clientRequest.end(body);
     });
   const openWebSocket = (path: string, protocols: string[]) =>
     new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tls);
@@ -206,11 +206,11 @@ t.test('proxy and log subresources', async (t) => {
       ws.on('message', (data) => received.push(String(data)));
       await once(ws, 'open');
       t.equal(ws.protocol, 'echo');
-      const long = 'x'.repeat(300_000);
+      const longMessage = 'x'.repeat(300_000);
       ws.send('hello');
-      ws.send(long);
+      ws.send(longMessage);
       while (received.length < 3) await once(ws, 'message');
-      t.strictSame(received, ['echo', 'hello', long], 'the token is not forwarded');
+      t.strictSame(received, ['echo', 'hello', longMessage], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
       const rejectedSocket = openWebSocket(`${prefix}/moved`, ['echo']);

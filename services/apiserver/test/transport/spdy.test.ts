@@ -245,7 +245,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
     },
   });
   const connection = new SpdyConnection(side(toServer, toClient), {
-    opened: () => {},
+    onOpen: () => {},
     onData: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
     onEnd: (stream) => void stream.end(),
     reset: () => {},

@@ -10,7 +10,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import { wireService } from '../../src/transport/wire.js';
-import { commonNameAttribute, organization, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
 import { pick, readyServer } from '../harness.js';
 
 const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
@@ -21,8 +21,8 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const { world, caPem, apiserver } = server;
   // One part of the subject has two attributes: `CN=ann + O=system:masters`.
   const subject = [
-    [commonNameAttribute('ann'), organization(tlv(0x0c, Buffer.from('system:masters')))],
-    [organization(tlv(0x0c, Buffer.from('x,y')))],
+    [commonNameAttribute('ann'), organizationAttribute(tlv(0x0c, Buffer.from('system:masters')))],
+    [organizationAttribute(tlv(0x0c, Buffer.from('x,y')))],
   ];
   const { pem, keyPem } = createCsr(subject);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };

@@ -25,22 +25,22 @@ export async function listExercises(
   folders: readonly string[],
 ): Promise<Pick<ExerciseList, 'exercises' | 'invalid'>> {
   const exercises: ExerciseSummary[] = [];
-  const invalid: string[] = [];
+  const errorMessages: string[] = [];
   const paths = [...(await findExerciseFiles(disk, folders))];
   if (paths.length > exercisesMax)
-    invalid.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
+    errorMessages.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
   for (const [name, path] of paths.slice(0, exercisesMax)) {
     try {
       if (!exerciseNamePattern.test(name)) throw new UserFileError({ file: path }, exerciseNameRule);
       exercises.push({ name, ...(await readExerciseFile(disk, path)).scenario.summary });
     } catch (error) {
-      if (error instanceof DiskError) invalid.push(`${error.path}: ${error.message}`);
-      else if (error instanceof UserFileError) invalid.push(error.message);
+      if (error instanceof DiskError) errorMessages.push(`${error.path}: ${error.message}`);
+      else if (error instanceof UserFileError) errorMessages.push(error.message);
       else throw error;
     }
   }
-  const keyOf = ({ level, topic, name }: ExerciseSummary) => `${level}\n${topic}\n${name}`;
-  return { exercises: exercises.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)), invalid };
+  const sortKeyOf = ({ level, topic, name }: ExerciseSummary) => `${level}\n${topic}\n${name}`;
+  return { exercises: exercises.sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1)), invalid: errorMessages };
 }
 
 export async function findExercise(

@@ -24,13 +24,13 @@ export async function checkGoals(
   );
   const { signal } = new AbortController();
   const results = await Promise.all(
-    goals.map(async ({ text, expectation, otherwise }) => {
+    goals.map(async ({ text, expectation, failureMessage }) => {
       try {
         await runner.expect(expectation, signal);
         return { text, met: true };
       } catch (error) {
         if (!(error instanceof StepFailure)) throw error;
-        return { text, met: false, saw: otherwise ?? error.saw };
+        return { text, met: false, saw: failureMessage ?? error.saw };
       }
     }),
   );

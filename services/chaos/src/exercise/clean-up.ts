@@ -41,10 +41,10 @@ export async function cleanUp(
 
 /** Deletes the namespaces that were created for exercises, and waits until they are gone. */
 export async function deleteNamespaces({ world, client }: ScenarioDependencies): Promise<void> {
-  const namespaces = withShortDeadline(client).for(namespaceKind);
+  const namespaceClient = withShortDeadline(client).for(namespaceKind);
   const deadlineMs = world.clock.monotonicMs() + deletionTimeoutMs;
   for (;;) {
-    const { items } = await withRetry(world, () => namespaces.list({ labelSelector: namespaceLabel }));
+    const { items } = await withRetry(world, () => namespaceClient.list({ labelSelector: namespaceLabel }));
     const remaining = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
     const [firstRemaining] = remaining;
     if (firstRemaining === undefined) return;
@@ -54,7 +54,7 @@ export async function deleteNamespaces({ world, client }: ScenarioDependencies):
       );
     for (const { name, deletionTimestamp } of remaining)
       if (deletionTimestamp === undefined)
-        await withRetry(world, () => namespaces.delete({ name })).catch(ignoreIfDeleted);
+        await withRetry(world, () => namespaceClient.delete({ name })).catch(ignoreIfDeleted);
     await world.timers.sleep(pollIntervalMs);
   }
 }

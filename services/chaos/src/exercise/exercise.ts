@@ -36,7 +36,7 @@ export interface Goal {
   readonly text: string;
   readonly expectation: Expectation;
   /** Shown for an unmet goal instead of the check's observation, which would give the cause away. */
-  readonly otherwise: string | undefined;
+  readonly failureMessage: string | undefined;
 }
 
 export interface ExerciseDependencies {

@@ -4,7 +4,7 @@ import {
   readChoice,
   errorAt,
   fieldOf,
-  itemsOf,
+  requireItems,
   rejectUnknownFields,
   requiredText,
   textOf,
@@ -31,7 +31,7 @@ const exerciseFields = [
   'cleanUp',
 ];
 /** The maximum length of each list of goals, hints or repairs. */
-const listMax = 20;
+const listLengthMax = 20;
 /** The time limit of a goal. A whole check must fit into the dashboard's 30 s timeout for a call. */
 const goalMsMax = 10_000;
 
@@ -40,12 +40,12 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   const root = parseRootMap(text);
   rejectUnknownFields(root, exerciseFields, 'an exercise');
   const parser = new StepParser(files, { namespace: exerciseNamespace });
-  const steps = itemsOf(root, 'steps', stepsMax).map((node) => setUpStep(node, parser));
+  const steps = requireItems(root, 'steps', stepsMax).map((node) => setUpStep(node, parser));
   const needsCommandLine = steps.some((step) => step.do === 'backup');
   const namespaces = steps.flatMap((step) =>
-    step.do === 'apply' ? step.objects.map((object) => namespaceOf(object, step)) : [],
+    step.do === 'apply' ? step.objects.map((object) => requireExerciseNamespace(object, step)) : [],
   );
-  const cleanUpNodes = root.fields.has('cleanUp') ? itemsOf(root, 'cleanUp', stepsMax) : [];
+  const cleanUpNodes = root.fields.has('cleanUp') ? requireItems(root, 'cleanUp', stepsMax) : [];
   return {
     summary: {
       title: requiredText(root, 'title'),
@@ -57,8 +57,8 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
     },
     steps,
     namespaces: [...new Set([exerciseNamespace, ...namespaces])],
-    goals: itemsOf(root, 'check', listMax).map((node) => parseGoal(node, parser)),
-    hints: itemsOf(root, 'hints', listMax).map(parseHint),
+    goals: requireItems(root, 'check', listLengthMax).map((node) => parseGoal(node, parser)),
+    hints: requireItems(root, 'hints', listLengthMax).map(parseHint),
     solution: requiredText(root, 'solution').split('\n'),
     repairs: { right: repairsOf(root, 'right'), wrong: repairsOf(root, 'wrong') },
     explanation: unwrapParagraphs(requiredText(root, 'explanation')),
@@ -111,7 +111,7 @@ function parseCleanUpStep(node: YamlNode, parser: StepParser): Step {
   throw errorAt(node, 'a cleanUp step must be a patch or a delete');
 }
 
-function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): string {
+function requireExerciseNamespace({ apiVersion, kind, metadata }: KubeObject, step: Step): string {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const { name, namespace = '' } = metadata;
   if (findKind({ group, version, kind })?.namespaced === true && isExerciseNamespace(namespace))
@@ -138,7 +138,7 @@ function parseGoal(node: YamlNode, parser: StepParser): Goal {
       expectNode,
       `in a check, 'within' and 'for' must add up to at most ${formatDuration(goalMsMax)}`,
     );
-  return { text: requiredText(node, 'goal'), expectation, otherwise: textOf(node, 'otherwise') };
+  return { text: requiredText(node, 'goal'), expectation, failureMessage: textOf(node, 'otherwise') };
 }
 
 function rejectVerdictCondition(condition: Condition, node: YamlNode): void {
@@ -147,7 +147,7 @@ function rejectVerdictCondition(condition: Condition, node: YamlNode): void {
 }
 
 function repairsOf(root: YamlMap, field: string): string[][] {
-  return (root.fields.has(field) ? itemsOf(root, field, listMax) : []).map((node) => {
+  return (root.fields.has(field) ? requireItems(root, field, listLengthMax) : []).map((node) => {
     const value = plainValue(node);
     if (typeof value === 'string') return value.trim().split('\n');
     throw errorAt(

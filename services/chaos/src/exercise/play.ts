@@ -9,7 +9,7 @@ export type RunInShell = (line: string) => Promise<{ readonly code: number; read
 interface Repair {
   readonly title: string;
   readonly commands: readonly string[];
-  readonly isRight: boolean;
+  readonly shouldPass: boolean;
 }
 
 /** The time for a repair to take effect. The check of a wrong repair always waits for the whole time. */
@@ -20,10 +20,10 @@ export function repairsOf({ solution, repairs }: Exercise): Repair[] {
     repairs[category].map((commands, index) => ({
       title: `${category} repair ${index + 1}`,
       commands,
-      isRight: category === 'right',
+      shouldPass: category === 'right',
     })),
   );
-  return [{ title: 'the solution', commands: solution, isRight: true }, ...alternatives];
+  return [{ title: 'the solution', commands: solution, shouldPass: true }, ...alternatives];
 }
 
 /**
@@ -32,16 +32,16 @@ export function repairsOf({ solution, repairs }: Exercise): Repair[] {
  */
 export async function verifyRepair(
   runInShell: RunInShell,
-  { title, commands, isRight }: Repair,
+  { title, commands, shouldPass }: Repair,
 ): Promise<string | undefined> {
   // Run all lines as one script, so that variables, here-documents and line continuations work.
   const repairResult = await runInShell(commands.join('\n'));
   if (repairResult.code !== 0)
     return `${title} exited with code ${repairResult.code}:\n${repairResult.output}`;
   const { code, output } = await runInShell(
-    `kubelab exercise check --wait ${isRight ? timeouts.right : timeouts.wrong}`,
+    `kubelab exercise check --wait ${shouldPass ? timeouts.right : timeouts.wrong}`,
   );
-  if (isRight)
+  if (shouldPass)
     return code === 0 ? undefined : `${title} does not pass the check:\n${repairResult.output}${output}`;
   if (code === 0) return `${title} passes the check`;
   return output.includes('not yet') ? undefined : `${title} could not be checked:\n${output}`;

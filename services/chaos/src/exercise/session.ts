@@ -120,10 +120,10 @@ export class ExerciseSession {
     computeChange: (attempt: Attempt, cluster: ScenarioDependencies) => Promise<Partial<Attempt>>,
   ): Promise<OpenExercise> {
     // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
-    openAttemptOf(await this.#progressFile.read());
+    requireOpenAttempt(await this.#progressFile.read());
     return this.#serialized(async (cluster) => {
       const progress = await this.#progressFile.read();
-      const currentAttempt = openAttemptOf(progress);
+      const currentAttempt = requireOpenAttempt(progress);
       const attempt = { ...currentAttempt, ...(await computeChange(currentAttempt, cluster)) };
       const solved = new Set(progress.solved);
       if (attempt.check?.passed === true) solved.add(attempt.source.name);
@@ -160,7 +160,7 @@ function parseSource({ text, files }: Required<ExerciseSource>): Exercise {
   return parseExercise(text, files);
 }
 
-function openAttemptOf({ attempt }: Progress): Attempt {
+function requireOpenAttempt({ attempt }: Progress): Attempt {
   if (attempt?.isOpen === true) return attempt;
   throw new WireError(
     'failedPrecondition',

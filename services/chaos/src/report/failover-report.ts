@@ -1,5 +1,5 @@
 import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
-import { exitStepsOf, isSuccession, referenceText, successionText } from '@kubelab/history/incident-handover';
+import { exitStepsOf, isTakeoverStep, referenceText, successionText } from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
@@ -32,7 +32,7 @@ export interface ReportSpan {
    * The live verdict (the continuous correctness check) has verified etcd's responses up to this time.
    * Undefined if the verdict was off, in which case only etcd leadership was observed.
    */
-  readonly judgedToMs: number | undefined;
+  readonly verifiedUntilMs: number | undefined;
   /** The number of pods that each workload currently wants. */
   readonly desiredReplicas: ReadonlyMap<string, number>;
 }
@@ -43,31 +43,31 @@ export interface ReportSpan {
  */
 export function buildFailoverReport(
   record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault' | 'hits'>>,
-  measured: Measurements,
+  measurements: Measurements,
   span: ReportSpan,
   incident?: Incident,
 ): FailoverReport {
-  const { raft } = measured;
-  const { fromMs, toMs, judgedToMs } = span;
+  const { raft } = measurements;
+  const { fromMs, toMs, verifiedUntilMs } = span;
   const steps = incident?.steps ?? [];
-  const injectedMs = steps.find(({ subject }) => subject === `fault/${record.id}`)?.timeMs ?? Number.NaN;
-  const stepsInSpan = steps.filter(({ timeMs }) => timeMs >= injectedMs && timeMs <= injectedMs + toMs - fromMs);
+  const injectedAtMs = steps.find(({ subject }) => subject === `fault/${record.id}`)?.timeMs ?? Number.NaN;
+  const stepsInSpan = steps.filter(({ timeMs }) => timeMs >= injectedAtMs && timeMs <= injectedAtMs + toMs - fromMs);
   const isCutOff = record.fault?.kind === 'partition' || record.fault?.kind === 'pause';
   const exactLeaderlessMs =
     incident &&
-    measureElectionMs({ ...incident, steps: stepsInSpan }, raft.leaderAt(fromMs), isCutOff ? injectedMs : undefined);
+    measureElectionMs({ ...incident, steps: stepsInSpan }, raft.leaderAt(fromMs), isCutOff ? injectedAtMs : undefined);
   const leaderlessMs =
     (raft.leader === undefined ? undefined : exactLeaderlessMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
-  const { text: clientLines, ...metrics } = judgedToMs === undefined ? unmeasured : clientMetrics(measured, span);
-  const leaderless = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
+  const { text: clientLines, ...metrics } = verifiedUntilMs === undefined ? unmeasured : clientMetrics(measurements, span);
+  const leaderlessText = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
     ...(record.hits === undefined ? [] : [`the fault had ${describeHits(record)}`]),
-    `without a leader for ${leaderless}${leaderText(raft.leaderAt(fromMs), raft.leaders(fromMs, toMs))}`,
+    `without a leader for ${leaderlessText}${leaderText(raft.leaderAt(fromMs), raft.leadersBetween(fromMs, toMs))}`,
     ...stepsInSpan
-      .filter(isSuccession)
+      .filter(isTakeoverStep)
       .slice(0, successionsMax)
-      .map((step) => successionText(step, injectedMs)),
+      .map((step) => successionText(step, injectedAtMs)),
     ...clientLines,
     ...(incident === undefined ? [] : [referenceText(incident)]),
   ];
@@ -85,10 +85,10 @@ function measureElectionMs(
   leader: string | undefined,
   cutOffAtMs: number | undefined,
 ): number | undefined {
-  const lostMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffAtMs;
+  const leaderLostAtMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffAtMs;
   const [election, secondElection] = incident.steps.filter(({ kind }) => kind === 'raft.elected');
-  if (lostMs === undefined || election === undefined || secondElection !== undefined) return undefined;
-  return election.timeMs > lostMs ? Math.round(election.timeMs - lostMs) : undefined;
+  if (leaderLostAtMs === undefined || election === undefined || secondElection !== undefined) return undefined;
+  return election.timeMs > leaderLostAtMs ? Math.round(election.timeMs - leaderLostAtMs) : undefined;
 }
 
 type ClientMetrics = Omit<FailoverReport, 'faultId' | 'leaderlessMs'>;
@@ -103,18 +103,18 @@ const unmeasured: ClientMetrics = {
   text: ['the verdict was off: writes, watches and requests were not measured'],
 };
 
-function clientMetrics(measured: Measurements, span: ReportSpan): ClientMetrics {
-  const failedRequests = measured.failures.count(span.fromMs, span.toMs);
+function clientMetrics(measurements: Measurements, span: ReportSpan): ClientMetrics {
+  const failedRequests = measurements.failures.count(span.fromMs, span.toMs);
   const parts = [
-    storeMetrics(measured, span),
-    watchMetrics(measured, span),
-    podMetrics(measured, span),
+    storeMetrics(measurements, span),
+    watchMetrics(measurements, span),
+    podMetrics(measurements, span),
   ] as const;
-  const [{ text: ofStore, ...store }, { text: ofWatch, ...watch }, { text: ofPods, ...pods }] = parts;
+  const [{ text: storeLines, ...store }, { text: watchLines, ...watch }, { text: podLines, ...pods }] = parts;
   const text = [
-    ...ofStore,
-    ...ofWatch,
-    ...ofPods,
+    ...storeLines,
+    ...watchLines,
+    ...podLines,
     `failed requests to kubelab's own test Service: ${failedRequests}`,
   ];
   return { ...store, ...watch, ...pods, failedRequests, text };
@@ -125,24 +125,24 @@ type Metrics<Name extends keyof FailoverReport> = Pick<FailoverReport, Name | 't
 /** Reports lost writes only if the verdict has judged them; until then they are unknown, not 0. */
 function storeMetrics(
   { operations }: Measurements,
-  { fromMs, toMs, healedAtMs, judgedToMs = fromMs }: ReportSpan,
+  { fromMs, toMs, healedAtMs, verifiedUntilMs = fromMs }: ReportSpan,
 ): Metrics<'lostWrites' | 'ambiguousWrites' | 'longestSilenceMs'> {
   const longestSilenceMs = Math.round(operations.longestSilenceMs(fromMs, toMs));
   const silence = `longest time without a response from etcd: ${humanDuration(longestSilenceMs)}`;
-  if (judgedToMs < healedAtMs) {
+  if (verifiedUntilMs < healedAtMs) {
     const text = [silence, 'the writes could not be checked up to the end of the fault'];
     return { lostWrites: null, ambiguousWrites: null, longestSilenceMs, text };
   }
-  const untilMs = Math.min(toMs, judgedToMs);
+  const untilMs = Math.min(toMs, verifiedUntilMs);
   const lostWrites = operations.lostWrites(fromMs, untilMs) ?? null;
   const ambiguousWrites = operations.ambiguousWrites(fromMs, untilMs);
-  const lost = lostWrites ?? 'unknown, because no watch has reported them yet';
-  const writesLine = `kubelab's own test writes to etcd: acknowledged but lost: ${lost}; outcome unknown: ${ambiguousWrites}`;
+  const lostText = lostWrites ?? 'unknown, because no watch has reported them yet';
+  const writesLine = `kubelab's own test writes to etcd: acknowledged but lost: ${lostText}; outcome unknown: ${ambiguousWrites}`;
   return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silence, writesLine] };
 }
 
 function watchMetrics({ watches }: Measurements, { fromMs, toMs }: ReportSpan): Metrics<'watchResumeGapMs'> {
-  const gap = watches.longest(fromMs, toMs);
+  const gap = watches.longestGap(fromMs, toMs);
   if (gap === undefined) return { watchResumeGapMs: 0, text: ['the test watch was not interrupted'] };
   if (gap.toMs > toMs) return { watchResumeGapMs: null, text: [`a ${gap.who} is still interrupted`] };
   const watchResumeGapMs = Math.round(gap.toMs - gap.fromMs);
@@ -156,7 +156,7 @@ function podMetrics(
   { readiness }: Measurements,
   { fromMs, toMs, desiredReplicas }: ReportSpan,
 ): Metrics<'rescheduleMs'> {
-  const losses = readiness.losses(fromMs, desiredReplicas, toMs);
+  const losses = readiness.findLosses(fromMs, desiredReplicas, toMs);
   if (losses.length === 0) return { rescheduleMs: 0, text: ['the number of ready pods did not drop'] };
   const unrecovered = losses.filter(({ wholeAtMs }) => wholeAtMs === Number.POSITIVE_INFINITY);
   if (unrecovered.length === 0) {
@@ -164,8 +164,8 @@ function podMetrics(
     return { rescheduleMs, text: [`all lost pods were replaced after ${humanDuration(rescheduleMs)}`] };
   }
   const text = unrecovered.map(
-    ({ owner, readyBefore, least }) =>
-      `${owner} had ${readyBefore} ready pods, then only ${least}, and still has too few`,
+    ({ owner, readyBefore, readyMin }) =>
+      `${owner} had ${readyBefore} ready pods, then only ${readyMin}, and still has too few`,
   );
   return { rescheduleMs: null, text: ['there are still fewer ready pods than before', ...text] };
 }

@@ -9,7 +9,7 @@ const deadlineMs = 2_000;
  * Fetches a fault's incident report from the history service (history-0). Returns undefined if that service
  * does not respond or does not know the fault.
  */
-export async function incidentOfFault(
+export async function fetchFaultIncident(
   context: WireContext,
   { address, tls }: { readonly address: Address; readonly tls: TlsMaterial },
   faultId: string,

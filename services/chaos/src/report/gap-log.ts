@@ -29,7 +29,7 @@ export class GapLog {
   }
 
   /** Returns the longest gap that overlaps the given period, or undefined if there is none. */
-  longest(fromMs: number, toMs: number): Gap | undefined {
+  longestGap(fromMs: number, toMs: number): Gap | undefined {
     return this.#gaps
       .filter((gap) => gap.toMs > fromMs && gap.fromMs < toMs)
       .reduce<Gap | undefined>(
@@ -39,7 +39,7 @@ export class GapLog {
       );
   }
 
-  isOpen(): boolean {
+  hasOpenGap(): boolean {
     return this.#gaps.some(({ toMs }) => toMs === Number.POSITIVE_INFINITY);
   }
 }

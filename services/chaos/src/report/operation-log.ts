@@ -6,11 +6,11 @@ const retentionMs = 15 * 60_000;
 const trimSlackMs = 60_000;
 
 /** A time in monotonic milliseconds. */
-type Moment = number;
+type TimeMs = number;
 
 interface TimedResponse {
-  readonly returnedAtMs: Moment;
-  readonly calledAtMs: Moment;
+  readonly returnedAtMs: TimeMs;
+  readonly calledAtMs: TimeMs;
   readonly isWrite: boolean;
 }
 
@@ -21,9 +21,9 @@ interface TimedResponse {
  */
 export class OperationLog {
   #responses: TimedResponse[] = [];
-  #ambiguousWriteTimes: Moment[] = [];
-  #lost: Moment[] = [];
-  #unseen: Moment[] = [];
+  #ambiguousWriteTimes: TimeMs[] = [];
+  #lostWriteTimes: TimeMs[] = [];
+  #unseen: TimeMs[] = [];
   readonly #readOffsets = new WeakMap<Recorder, { responses: number; histories: number[] }>();
 
   /** Adds the recorder's new entries since the last call. */
@@ -47,45 +47,45 @@ export class OperationLog {
   }
 
   /** Adds the lost and unconfirmed writes of a time window that the verdict has checked. */
-  judged({ lost, unseen }: WriteOutcomes): void {
-    this.#lost.push(...lost);
+  addOutcomes({ lost, unseen }: WriteOutcomes): void {
+    this.#lostWriteTimes.push(...lost);
     this.#unseen.push(...unseen);
   }
 
   /** Returns the longest time without a response within the period. */
-  longestSilenceMs(fromMs: Moment, toMs: Moment): number {
+  longestSilenceMs(fromMs: TimeMs, toMs: TimeMs): number {
     const within = this.#responses
       .map(({ returnedAtMs }) => returnedAtMs)
       .filter((atMs) => atMs > fromMs && atMs < toMs)
       .sort((a, b) => a - b);
     const boundaries = [fromMs, ...within, toMs];
-    return boundaries.reduce((most, atMs, index) => Math.max(most, atMs - (boundaries[index - 1] ?? atMs)), 0);
+    return boundaries.reduce((longestMs, atMs, index) => Math.max(longestMs, atMs - (boundaries[index - 1] ?? atMs)), 0);
   }
 
   /** Counts the writes in the period that got no response, and so may or may not have been applied. */
-  ambiguousWrites(fromMs: Moment, toMs: Moment): number {
+  ambiguousWrites(fromMs: TimeMs, toMs: TimeMs): number {
     return countBetween(this.#ambiguousWriteTimes, fromMs, toMs);
   }
 
   /** Returns undefined if no write is known to be lost, but the outcome of some is unknown. */
-  lostWrites(fromMs: Moment, toMs: Moment): number | undefined {
-    const lost = countBetween(this.#lost, fromMs, toMs);
+  lostWrites(fromMs: TimeMs, toMs: TimeMs): number | undefined {
+    const lost = countBetween(this.#lostWriteTimes, fromMs, toMs);
     return lost === 0 && countBetween(this.#unseen, fromMs, toMs) > 0 ? undefined : lost;
   }
 
   /** Returns whether a write that was called after this moment has been acknowledged. */
-  wroteAfter(ms: Moment): boolean {
-    return this.#responses.some(({ isWrite, calledAtMs }) => isWrite && calledAtMs >= ms);
+  wroteAfter(sinceMs: TimeMs): boolean {
+    return this.#responses.some(({ isWrite, calledAtMs }) => isWrite && calledAtMs >= sinceMs);
   }
 
   #trim(): void {
-    const newest = this.#responses.at(-1)?.returnedAtMs ?? 0;
-    const oldest = this.#responses[0]?.returnedAtMs ?? 0;
-    if (newest - oldest < retentionMs + trimSlackMs) return;
-    const isRetained = (atMs: Moment) => atMs > newest - retentionMs;
+    const newestAtMs = this.#responses.at(-1)?.returnedAtMs ?? 0;
+    const oldestAtMs = this.#responses[0]?.returnedAtMs ?? 0;
+    if (newestAtMs - oldestAtMs < retentionMs + trimSlackMs) return;
+    const isRetained = (atMs: TimeMs) => atMs > newestAtMs - retentionMs;
     this.#responses = this.#responses.filter(({ returnedAtMs }) => isRetained(returnedAtMs));
     this.#ambiguousWriteTimes = this.#ambiguousWriteTimes.filter(isRetained);
-    this.#lost = this.#lost.filter(isRetained);
+    this.#lostWriteTimes = this.#lostWriteTimes.filter(isRetained);
     this.#unseen = this.#unseen.filter(isRetained);
   }
 }
@@ -94,7 +94,7 @@ function unknownWrites<Operation>(
   history: readonly HistoryEntry<Operation>[],
   startIndex: number,
   isWrite: (operation: Operation) => boolean,
-): Moment[] {
+): TimeMs[] {
   return history
     .slice(startIndex)
     .filter(({ operation, returnedAtMs }) => returnedAtMs === Number.POSITIVE_INFINITY && isWrite(operation))
@@ -104,16 +104,16 @@ function unknownWrites<Operation>(
 /** Acknowledged writes that no watch has reported. */
 export interface WriteOutcomes {
   /** Writes that are lost: a watch of all keys has passed their revision without reporting them. */
-  readonly lost: readonly Moment[];
+  readonly lost: readonly TimeMs[];
   /**
    * Writes at a revision that no watch of all keys has reached. The store was unavailable when its watches
    * should have reported them, so their outcome is unknown.
    */
-  readonly unseen: readonly Moment[];
+  readonly unseen: readonly TimeMs[];
 }
 
 export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOutcomes {
-  const watchesOfAllKeys = watches.filter((watch) => watch.options.ofEverything);
+  const watchesOfAllKeys = watches.filter((watch) => watch.options.coversAllKeys);
   const callTimeByRevision = new Map(
     revisions.filter(({ changed }) => changed).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
   );
@@ -122,13 +122,13 @@ export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOu
   );
   const watchedRevisionMax = Math.max(0, ...watchesOfAllKeys.map(({ completeRevision }) => completeRevision));
   const missingWrites = writes.filter(({ revision, key }) => !watchedEvents.has(`${revision} ${key}`));
-  const momentsOf = (some: typeof missingWrites) => some.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
+  const callTimesOf = (some: typeof missingWrites) => some.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
   return {
-    lost: momentsOf(missingWrites.filter(({ revision }) => revision <= watchedRevisionMax)),
-    unseen: momentsOf(missingWrites.filter(({ revision }) => revision > watchedRevisionMax)),
+    lost: callTimesOf(missingWrites.filter(({ revision }) => revision <= watchedRevisionMax)),
+    unseen: callTimesOf(missingWrites.filter(({ revision }) => revision > watchedRevisionMax)),
   };
 }
 
-function countBetween(moments: readonly Moment[], fromMs: Moment, toMs: Moment): number {
-  return moments.filter((atMs) => atMs >= fromMs && atMs <= toMs).length;
+function countBetween(times: readonly TimeMs[], fromMs: TimeMs, toMs: TimeMs): number {
+  return times.filter((atMs) => atMs >= fromMs && atMs <= toMs).length;
 }

@@ -24,9 +24,9 @@ const samplesMax = 20_000;
  * majority of the voters (including itself) follows it in that term. A disconnected leader still claims to
  * lead for a while, but without followers.
  */
-export function leaderOf(members: readonly MemberView[], memberCount: number): string | undefined {
-  const leaders = members.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term);
-  const leader = leaders[0];
+export function findMajorityLeader(members: readonly MemberView[], memberCount: number): string | undefined {
+  const claimedLeaders = members.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term);
+  const leader = claimedLeaders[0];
   if (leader === undefined) return undefined;
   const { voters } = leader;
   const followers = members.filter(
@@ -44,7 +44,7 @@ export class RaftLog {
   #samples: Sample[] = [];
 
   add(atMs: number, members: readonly MemberView[], memberCount: number): void {
-    const leader = leaderOf(members, memberCount);
+    const leader = findMajorityLeader(members, memberCount);
     const term = Math.max(0, ...members.map((member) => member.term));
     this.#samples.push({ atMs, leader, term });
     if (this.#samples.length > samplesMax) this.#samples = this.#samples.slice(samplesMax / 10);
@@ -55,7 +55,7 @@ export class RaftLog {
   }
 
   /** Returns the leaders within the period, in order, without repetitions. */
-  leaders(fromMs: number, toMs: number): string[] {
+  leadersBetween(fromMs: number, toMs: number): string[] {
     const leaderNames = this.#samples.flatMap(({ atMs, leader }) =>
       atMs < fromMs || atMs > toMs || leader === undefined ? [] : leader,
     );

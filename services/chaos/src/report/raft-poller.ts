@@ -11,7 +11,7 @@ const deadlineMs = 250;
  */
 const viewLifetimeMs = 1_000;
 
-interface Member {
+interface MemberConnection {
   readonly client: WireClient;
   view: MemberView | undefined;
   respondedAtMs: number;
@@ -24,11 +24,11 @@ interface Member {
  */
 export class RaftPoller {
   readonly #world: World;
-  readonly #members: PerEntry<Address, Member>;
+  readonly #members: PerEntry<Address, MemberConnection>;
 
-  constructor(context: WireContext, tls: TlsMaterial, members: Addresses) {
+  constructor(context: WireContext, tls: TlsMaterial, memberAddresses: Addresses) {
     this.#world = context.world;
-    this.#members = new PerEntry(members, (name, address): Member => {
+    this.#members = new PerEntry(memberAddresses, (name, address): MemberConnection => {
       const client = dialWire(context, { addresses: [address], tls, to: name });
       return { client, view: undefined, respondedAtMs: 0, end: () => void client.close() };
     });
@@ -44,7 +44,7 @@ export class RaftPoller {
     return responses.filter((response) => response !== undefined);
   }
 
-  async #query(member: Member): Promise<MemberView | undefined> {
+  async #query(member: MemberConnection): Promise<MemberView | undefined> {
     const { clock } = this.#world;
     const view = await query(member.client);
     const nowMs = clock.monotonicMs();

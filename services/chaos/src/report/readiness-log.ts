@@ -8,11 +8,11 @@ interface ReadinessChange {
 }
 
 /** How many ready pods an owner (a ReplicaSet, a StatefulSet, ...) lost, and when it had recovered. */
-export interface Loss {
+export interface ReadinessLoss {
   readonly owner: string;
   readonly readyBefore: number;
   /** The lowest number of ready pods during the period. */
-  readonly least: number;
+  readonly readyMin: number;
   /** When the owner had all its ready pods again, or Infinity if it has not recovered yet. */
   readonly wholeAtMs: number;
 }
@@ -43,19 +43,19 @@ export class ReadinessLog {
    * `desiredReplicas` is the number that each owner wants now: an owner that was scaled down needs only that
    * number, and a deleted owner lost nothing.
    */
-  losses(fromMs: number, desiredReplicas: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): Loss[] {
+  findLosses(fromMs: number, desiredReplicas: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): ReadinessLoss[] {
     const initialCounts = new Map<string, number>();
     for (const { owner, atMs, readyCount } of this.#changes) if (atMs <= fromMs) initialCounts.set(owner, readyCount);
     return [...initialCounts].flatMap(([owner, readyBefore]) => {
       const targetCount = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
-      const later = this.#changes.filter(
+      const laterChanges = this.#changes.filter(
         (change) => change.owner === owner && change.atMs > fromMs && change.atMs <= toMs,
       );
-      const least = Math.min(readyBefore, ...later.map(({ readyCount }) => readyCount));
-      if (targetCount === 0 || least >= targetCount) return [];
-      const lastShort = later.findLastIndex(({ readyCount }) => readyCount < targetCount);
-      const wholeAtMs = later[lastShort + 1]?.atMs ?? Number.POSITIVE_INFINITY;
-      return [{ owner, readyBefore: targetCount, least, wholeAtMs }];
+      const readyMin = Math.min(readyBefore, ...laterChanges.map(({ readyCount }) => readyCount));
+      if (targetCount === 0 || readyMin >= targetCount) return [];
+      const lastDeficitIndex = laterChanges.findLastIndex(({ readyCount }) => readyCount < targetCount);
+      const wholeAtMs = laterChanges[lastDeficitIndex + 1]?.atMs ?? Number.POSITIVE_INFINITY;
+      return [{ owner, readyBefore: targetCount, readyMin, wholeAtMs }];
     });
   }
 }

@@ -29,20 +29,20 @@ export async function checkPolicies(
   if (sources.length === 0 || targets.length === 0)
     return { holds: false, saw: `no pod with ${(sources.length === 0 ? from : to).selector} is running` };
   const pods = [...sources, ...targets];
-  const index = new PolicyIndex({ pods, policies: policies.items, namespaces: namespaces.items });
+  const policyIndex = new PolicyIndex({ pods, policies: policies.items, namespaces: namespaces.items });
   const holds = sources.every((source) =>
     targets.every(
       (target) =>
-        allowed(index, { from: { pod: source }, to: { pod: target }, protocol: 'TCP', port }).allowed ===
+        allowed(policyIndex, { from: { pod: source }, to: { pod: target }, protocol: 'TCP', port }).allowed ===
         allow,
     ),
   );
   const otherClients =
     holds && condition.isExclusive
-      ? await otherClientsOf(client, { sources, targets }, namespaces.items)
+      ? await listOtherClients(client, { sources, targets }, namespaces.items)
       : [];
   for (const [text, party] of otherClients)
-    if (targets.some((pod) => allowed(index, { from: party, to: { pod }, protocol: 'TCP', port }).allowed))
+    if (targets.some((pod) => allowed(policyIndex, { from: party, to: { pod }, protocol: 'TCP', port }).allowed))
       return { holds: false, saw: `${text} may connect to ${to.selector}, too` };
   return { holds, saw: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
 }
@@ -51,7 +51,7 @@ export async function checkPolicies(
  * Returns the clients that an exclusive policy must block: all other running pods, and hypothetical new pods
  * in each namespace.
  */
-async function otherClientsOf(
+async function listOtherClients(
   client: Client,
   { sources, targets }: Readonly<Record<'sources' | 'targets', readonly Pod[]>>,
   namespaces: readonly Namespace[],
@@ -96,7 +96,7 @@ export async function checkAccount(
   condition: Condition & { is: 'account' },
   client: Client,
 ): Promise<ConditionResult> {
-  const { name, may, isExclusive, request } = condition;
+  const { name, may: shouldBeAllowed, isExclusive, request } = condition;
   const { namespace, verb, resource } = request;
   const user = {
     commonName: `system:serviceaccount:${namespace}:${name}`,
@@ -110,7 +110,7 @@ export async function checkAccount(
         saw: `${name} may also ${describePermission(permission)}${permission.namespace ? '' : ' in all namespaces'}`,
       };
   return {
-    holds: hasPermission === may,
+    holds: hasPermission === shouldBeAllowed,
     saw: `${name} ${hasPermission ? 'may' : 'may not'} ${verb} ${resource}`,
   };
 }

@@ -43,8 +43,8 @@ export async function createServerCertificate(
   host: string,
 ): ReturnType<ScenarioDependencies['issueCertificate']> {
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
-  const options = () => ({ nowMs: clock.nowMs(), days: 7, serialNumber: random.bytes(16) });
-  const authority = await createAuthority('kubelab scenario', options());
+  const makeIssueOptions = () => ({ nowMs: clock.nowMs(), days: 7, serialNumber: random.bytes(16) });
+  const authority = await createAuthority('kubelab scenario', makeIssueOptions());
   const subject = { commonName: 'webhook', organizations: [], hosts: [host] };
-  return { caPem: authority.certPem, ...(await issueCertificate(authority, subject, options())) };
+  return { caPem: authority.certPem, ...(await issueCertificate(authority, subject, makeIssueOptions())) };
 }

@@ -95,9 +95,9 @@ function describeFieldCondition({ name, path, test }: Condition & { is: 'object'
   // Every existing object has such a field, so its absence means that the object does not exist.
   const isAlwaysSet =
     path === '.metadata.name' || (name.kind.kind === 'Namespace' && path === '.status.phase');
-  if (test.is === 'absent' && isAlwaysSet) return `${objectPhrase(name)} does not exist`;
+  if (test.is === 'absent' && isAlwaysSet) return `${describeObject(name)} does not exist`;
   const field = /\.(\w+)(?:\[[^\]]*\])?$/.exec(path)?.[1] ?? path;
-  return `the ${field} field of ${objectPhrase(name)} ${testPredicate(test)}`;
+  return `the ${field} field of ${describeObject(name)} ${testPredicate(test)}`;
 }
 
 function testPredicate(test: FieldTest): string {
@@ -117,7 +117,7 @@ function testPredicate(test: FieldTest): string {
   }
 }
 
-export function objectPhrase({ kind, name }: ObjectName): string {
+export function describeObject({ kind, name }: ObjectName): string {
   return `${kind.kind} ${name}`;
 }
 

@@ -43,7 +43,7 @@ export function syntaxHintFor(text: string): string {
   return `it must begin with one of ${[...new Set(conditionForms.map(firstWord))].join(', ')} (docs/reference/scenarios.md)`;
 }
 
-export function isPattern(text: string): boolean {
+export function isValidRegExp(text: string): boolean {
   try {
     return new RegExp(text) instanceof RegExp;
   } catch (error) {
@@ -57,7 +57,7 @@ type ConditionParser = (match: readonly string[], defaultNamespace: string) => C
 
 const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
   [/^ready$/, () => ({ is: 'ready' })],
-  [/^leader (changes|stays|is absent)$/, ([, keyword]) => leaderCondition(keyword)],
+  [/^leader (changes|stays|is absent)$/, ([, keyword]) => parseLeaderCondition(keyword)],
   [
     /^writes (go on|stop)(?: through (former leader|[a-z][\w-]*))?$/,
     ([, keyword, through]) => ({ is: 'writes', what: keyword === 'stop' ? 'stop' : 'go on', through }),
@@ -104,7 +104,7 @@ const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
   [
     /^deployment (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) sets (\S+) to (\S+)$/,
     ([, namespace, name = '', variable = '', pattern = ''], defaultNamespace) =>
-      isPattern(pattern)
+      isValidRegExp(pattern)
         ? { is: 'variable', namespace: namespace ?? defaultNamespace, name, variable, pattern }
         : undefined,
   ],
@@ -203,7 +203,7 @@ function selectorOf(text: string): string {
   return /[=!()]/.test(text) ? text : `app=${text}`;
 }
 
-function leaderCondition(keyword: string | undefined): Condition | undefined {
+function parseLeaderCondition(keyword: string | undefined): Condition | undefined {
   const known = (['changes', 'stays', 'is absent'] as const).find((word) => word === keyword);
   return known === undefined ? undefined : { is: 'leader', what: known };
 }

@@ -39,7 +39,7 @@ export interface ScenarioDependencies {
   /** Resolves with the reason why a component does not respond, or with undefined if it does. */
   readonly silence: (name: string) => Promise<string | undefined>;
   /** Returns the components that are not ready. */
-  readonly notReady: () => Promise<readonly string[]>;
+  readonly unreadyComponents: () => Promise<readonly string[]>;
   readonly calls: Pick<ComponentCalls, 'componentNames' | 'call'>;
   readonly tracer: Pick<Tracer, 'recordStep' | 'nowMs'>;
   /** Issues a server certificate from a new CA, which is unrelated to the cluster CA. */
@@ -62,8 +62,8 @@ export function isStepError(error: unknown): error is Error {
 
 export function builtInKindOf(object: KubeObject) {
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
-  const info = findKind({ group, version, kind: object.kind });
-  if (info !== undefined) return info;
+  const kindInfo = findKind({ group, version, kind: object.kind });
+  if (kindInfo !== undefined) return kindInfo;
   throw new StepFailure(
     `a scenario cannot apply a ${object.kind} of ${object.apiVersion}: only built-in kinds are supported`,
   );
@@ -91,9 +91,9 @@ export function isTransient({ code }: ApiError): boolean {
 }
 
 export function kindInfoOf({ kind }: Pick<ObjectName, 'kind'>): KindInfo {
-  const info = findKind(kind);
-  if (info === undefined) throw new StepFailure(`the kind ${kind.kind} is unknown`);
-  return info;
+  const kindInfo = findKind(kind);
+  if (kindInfo === undefined) throw new StepFailure(`the kind ${kind.kind} is unknown`);
+  return kindInfo;
 }
 
 export function objectNameOf(object: KubeObject): ObjectName {

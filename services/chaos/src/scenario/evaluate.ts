@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
-import { isReady, ownerOf } from '../verdict/convergence.js';
+import { isReady, controllerUidOf } from '../verdict/convergence.js';
 import { checkAccount, checkPolicies } from './access.js';
 import { satisfiesComparison, describeMetric } from './condition.js';
 import { formatCount } from './condition-clause.js';
@@ -29,7 +29,7 @@ export interface EvaluationContext extends Omit<ScenarioDependencies, 'verdict'>
   /** Returns the fault that this scenario injected last. */
   readonly lastFault: () => FaultRecord | undefined;
   /** The leader just before the last fault. `sinceMs` is the time when the condition was first evaluated. */
-  readonly leaderBefore: string | undefined;
+  readonly leaderBeforeFault: string | undefined;
   readonly sinceMs: number;
 }
 
@@ -120,8 +120,8 @@ function checkHits(
   return { holds: satisfiesComparison(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };
 }
 
-async function checkReady({ notReady, client }: EvaluationContext): Promise<ConditionResult> {
-  const unreadyComponentNames = await notReady();
+async function checkReady({ unreadyComponents, client }: EvaluationContext): Promise<ConditionResult> {
+  const unreadyComponentNames = await unreadyComponents();
   const { items } = await client.for<Node>(nodeKind).list();
   const unreadyNames = [
     ...unreadyComponentNames,
@@ -132,13 +132,13 @@ async function checkReady({ notReady, client }: EvaluationContext): Promise<Cond
 
 function checkLeader(
   what: 'changes' | 'stays' | 'is absent',
-  { leader: now, leaderBefore }: EvaluationContext,
+  { leader: findLeader, leaderBeforeFault }: EvaluationContext,
 ): ConditionResult {
-  const currentLeader = now();
+  const currentLeader = findLeader();
   const saw = currentLeader === undefined ? 'there is no leader' : `${currentLeader} is the leader`;
   if (what === 'is absent') return { holds: currentLeader === undefined, saw };
-  const previousLeaderText = leaderBefore === undefined ? '' : `; the previous leader was ${leaderBefore}`;
-  const holds = currentLeader !== undefined && (currentLeader === leaderBefore) === (what === 'stays');
+  const previousLeaderText = leaderBeforeFault === undefined ? '' : `; the previous leader was ${leaderBeforeFault}`;
+  const holds = currentLeader !== undefined && (currentLeader === leaderBeforeFault) === (what === 'stays');
   return { holds, saw: `${saw}${previousLeaderText}` };
 }
 
@@ -149,7 +149,7 @@ async function checkWrites(
   const expectsWrites = condition.what === 'go on';
   const { through } = condition;
   if (through !== undefined) {
-    const member = through === 'former leader' ? context.leaderBefore : through;
+    const member = through === 'former leader' ? context.leaderBeforeFault : through;
     if (member === undefined)
       return { holds: false, saw: 'there was no leader at the time of the last fault' };
     const failure = await context.writeThrough(member);
@@ -163,35 +163,35 @@ async function checkWrites(
   const fromMs = Math.max(context.sinceMs, nowMs - writeWindowMs);
   const wrote = context.wroteAfter(fromMs);
   // At the beginning, the period is too short to conclude that no writes succeed.
-  const isLong = nowMs - context.sinceMs >= writeWindowMs;
+  const hasFullWindow = nowMs - context.sinceMs >= writeWindowMs;
   const saw = `${wrote ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
-  return { holds: expectsWrites ? wrote : !wrote && isLong, saw };
+  return { holds: expectsWrites ? wrote : !wrote && hasFullWindow, saw };
 }
 
 export async function checkPods(
   condition: Condition & { is: 'pods' },
   client: Client,
 ): Promise<ConditionResult> {
-  const { namespace, selector, what, node: on, count } = condition;
+  const { namespace, selector, what, node: nodeName, count } = condition;
   const { items } = await client.for<Pod>(podKind).list({ namespace, labelSelector: selector });
   const candidates = items.filter(
     ({ metadata, spec }) =>
-      metadata.deletionTimestamp === undefined && (on === undefined || spec?.nodeName === on),
+      metadata.deletionTimestamp === undefined && (nodeName === undefined || spec?.nodeName === nodeName),
   );
-  const matching = what === 'ready' ? candidates.filter(isReady) : candidates;
+  const matchingPods = what === 'ready' ? candidates.filter(isReady) : candidates;
   const podTexts = items.map((pod) => describePod(pod));
   return {
-    holds: matching.length === count,
-    saw: `${formatCount(matching.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
+    holds: matchingPods.length === count,
+    saw: `${formatCount(matchingPods.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
 function describePod(pod: Pod): string {
   const state =
     pod.metadata.deletionTimestamp !== undefined ? 'terminating' : isReady(pod) ? 'ready' : 'not ready';
-  const owner = ownerOf(pod.metadata) === undefined ? ' and has no owner' : '';
+  const ownerText = controllerUidOf(pod.metadata) === undefined ? ' and has no owner' : '';
   const nodeText = pod.spec?.nodeName === undefined ? '(unscheduled)' : `on ${pod.spec.nodeName}`;
-  return `${pod.metadata.name} ${nodeText} is ${state}${owner}`;
+  return `${pod.metadata.name} ${nodeText} is ${state}${ownerText}`;
 }
 
 async function checkNode(name: string, expectsReady: boolean, client: Client): Promise<ConditionResult> {
@@ -222,8 +222,8 @@ async function checkComponent(
   return { holds: (details === undefined) === answers, saw: details ?? `${name} responds` };
 }
 
-function checkVerdict(state: string, now: VerdictReport): ConditionResult {
-  const { store, watch, controllers, services } = now;
+function checkVerdict(state: string, report: VerdictReport): ConditionResult {
+  const { store, watch, controllers, services } = report;
   const details = [
     store.counterexample === undefined
       ? []
@@ -233,11 +233,11 @@ function checkVerdict(state: string, now: VerdictReport): ConditionResult {
     controllers.converged ? [] : [`waiting for ${controllers.waitingFor.join('; ')}`],
     services.requests === 0 ? [services.skipped ?? 'no request has succeeded yet'] : [],
   ].flat();
-  const saw = `${now.state}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
-  return { holds: now.state === state, saw, isFinal: now.state === 'violated' };
+  const saw = `${report.state}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
+  return { holds: report.state === state, saw, isFinal: report.state === 'violated' };
 }
 
-const metrics: Readonly<Record<Metric, (report: FailoverReport) => number | null>> = {
+const metricReaders: Readonly<Record<Metric, (report: FailoverReport) => number | null>> = {
   leaderless: (report) => report.leaderlessMs,
   lostWrites: (report) => report.lostWrites,
   ambiguousWrites: (report) => report.ambiguousWrites,
@@ -272,7 +272,7 @@ export function checkReport(
     return { holds: false, saw: `${fault.text} ${details}` };
   }
   const { metric, comparison, value: threshold } = condition;
-  const value = metrics[metric](fault.report);
+  const value = metricReaders[metric](fault.report);
   if (value === null) {
     const details = fault.report.text.join('; ');
     return { holds: false, saw: `${metric} is unknown (${details})`, isFinal: true };

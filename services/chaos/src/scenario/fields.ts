@@ -37,7 +37,7 @@ export function errorAt({ line }: { readonly line: number }, message: string): S
 }
 
 /** Returns the items of a list that has at least one, and at most `itemsMax`. */
-export function itemsOf(map: YamlMap, field: string, itemsMax: number): readonly YamlNode[] {
+export function requireItems(map: YamlMap, field: string, itemsMax: number): readonly YamlNode[] {
   const node = fieldOf(map, field);
   if (node?.is !== 'list' || node.items.length === 0) throw errorAt(node ?? map, `${field} must be a list`);
   if (node.items.length > itemsMax)

@@ -3,7 +3,7 @@ import type { ScenarioDependencies } from './dependencies.js';
 import type { UndoLog } from './leftovers.js';
 import type { Step } from './scenario.js';
 
-const kinds = {
+const traceKindsByRole = {
   change: 'app.changed',
   effect: 'app.affected',
   symptom: 'app.failing',
@@ -19,7 +19,7 @@ export class IncidentReporter {
   readonly #tracer: ScenarioDependencies['tracer'];
   readonly #undoLog: UndoLog;
   #nextCauses: StepCause[] = [];
-  #lastMs = 0;
+  #lastStepAtMs = 0;
 
   constructor(tracer: ScenarioDependencies['tracer'], undoLog: UndoLog) {
     this.#tracer = tracer;
@@ -31,18 +31,18 @@ export class IncidentReporter {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;
     const openSymptom = this.#undoLog.entries.find((entry) => entry.is === 'symptom');
-    const kind = kinds[role];
+    const kind = traceKindsByRole[role];
     const isOutcome = role === 'symptom' || role === 'recovery';
     const subject: Subject = isOutcome
       ? (openSymptom?.subject ?? subjectOf(step))
       : `scenario/line/${step.line}`;
-    this.#lastMs = Math.max(this.#lastMs + 1, role === 'change' ? startedMs : this.#tracer.nowMs());
+    this.#lastStepAtMs = Math.max(this.#lastStepAtMs + 1, role === 'change' ? startedMs : this.#tracer.nowMs());
     if (role === 'symptom') await this.#undoLog.add({ is: 'symptom', subject });
     this.#tracer.recordStep({
       kind,
       subject,
       text: `${role === 'change' ? '' : 'finds that '}${text}${observation === '' ? '' : ` (${observation})`}`,
-      timeMs: this.#lastMs,
+      timeMs: this.#lastStepAtMs,
       causes: this.#nextCauses,
       title: role === 'symptom' ? text : undefined,
     });

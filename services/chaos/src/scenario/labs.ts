@@ -4,7 +4,7 @@ import { readScenarioFile } from './file.js';
 import { outlineOf } from './outline.js';
 import type { Scenario } from './scenario.js';
 
-const labFile = 'lab.yaml';
+const labFileName = 'lab.yaml';
 
 /**
  * Reads labs (guided chaos scenarios for learners) from a directory. Each lab is a folder with a lab.yaml and
@@ -36,7 +36,7 @@ export class Labs {
   }
 
   async #scenario(name: string): Promise<Scenario> {
-    return (await readScenarioFile(this.#world.disk, `${this.#directory}/${name}/${labFile}`)).scenario;
+    return (await readScenarioFile(this.#world.disk, `${this.#directory}/${name}/${labFileName}`)).scenario;
   }
 
   async #listNames(): Promise<string[]> {
@@ -44,7 +44,7 @@ export class Labs {
     try {
       const entryNames = await disk.list(this.#directory);
       const isLab = await Promise.all(
-        entryNames.map((name) => disk.exists(`${this.#directory}/${name}/${labFile}`)),
+        entryNames.map((name) => disk.exists(`${this.#directory}/${name}/${labFileName}`)),
       );
       return entryNames.filter((_, index) => isLab[index] === true);
     } catch (error) {

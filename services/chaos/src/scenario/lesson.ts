@@ -17,7 +17,7 @@ export function stageOf(map: YamlMap): Illustration {
   };
 }
 
-export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
+export function parseLesson(step: YamlMap): Pick<Step, 'lesson'> {
   const node = fieldOf(step, 'lesson');
   if (node === undefined) return {};
   if (node.is !== 'map') throw errorAt(step, 'lesson must be a map with explain, ask and answer');
@@ -35,7 +35,7 @@ export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
   };
 }
 
-export function incidentOf(step: YamlMap): Pick<Step, 'incident'> {
+export function parseIncident(step: YamlMap): Pick<Step, 'incident'> {
   const [role, secondRole] = incidentRoles.filter((name) => step.fields.has(name));
   if (secondRole !== undefined)
     throw errorAt(step, `a step cannot have both of the fields ${role} and ${secondRole}`);

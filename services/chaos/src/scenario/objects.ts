@@ -40,14 +40,14 @@ export class ObjectWriter {
     const kindClient = client.for<KubeObject>(kindInfoOf(target));
     const send = () => applyManifest(kindClient, target, object, { fieldManager });
     // A `lentObject` is an object that is written with a temporary grant.
-    const writeObject = async (is: 'object' | 'lentObject') => {
-      const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
+    const writeObject = async (entryType: 'object' | 'lentObject') => {
+      const isRetryable = entryType === 'object' ? isTransient : isRetryableAfterGrant;
       const originalObject = await withRetry(world, () => readObject(client, target), isRetryable);
       if (originalObject !== undefined) {
         const isCreatedByScenario = this.#undoLog.entries.some(
           (entry) => 'uid' in entry && entry.uid === originalObject.metadata.uid,
         );
-        if (is === 'lentObject' && !isCreatedByScenario)
+        if (entryType === 'lentObject' && !isCreatedByScenario)
           throw new StepFailure(
             `${target.kind.kind} ${target.name} already exists, and a scenario can borrow permissions only for objects that it creates`,
           );
@@ -56,12 +56,12 @@ export class ObjectWriter {
         await withRetry(world, send, isRetryable);
         return;
       }
-      await this.#undoLog.add({ is, target });
+      await this.#undoLog.add({ is: entryType, target });
       try {
         const { metadata } = await withRetry(world, send, isRetryable);
-        await this.#undoLog.add({ is, target, uid: metadata.uid });
+        await this.#undoLog.add({ is: entryType, target, uid: metadata.uid });
       } catch (error) {
-        if (error instanceof ApiError && !isTransient(error)) await this.#undoLog.remove({ is, target });
+        if (error instanceof ApiError && !isTransient(error)) await this.#undoLog.remove({ is: entryType, target });
         throw error;
       }
     };
@@ -84,14 +84,14 @@ export class ObjectWriter {
     await this.#undoLog.remove({ is: 'object', target });
   }
 
-  async patchTemporarily(target: ObjectName, merge: unknown): Promise<void> {
+  async patchTemporarily(target: ObjectName, mergePatch: unknown): Promise<void> {
     const originalObject = await withRetry(this.#dependencies.world, () =>
       readObject(this.#dependencies.client, target),
     );
     const position = this.#undoLog.entries.length;
     if (originalObject !== undefined)
-      await this.#undoLog.add({ is: 'patch', target, inverse: inverseOf(merge, originalObject), position });
-    await patchObject(this.#dependencies, target, merge);
+      await this.#undoLog.add({ is: 'patch', target, inverse: invertMergePatch(mergePatch, originalObject), position });
+    await patchObject(this.#dependencies, target, mergePatch);
   }
 
   async #requestGrantFor(target: ObjectName, requestGrant: RequestGrant): Promise<void> {
@@ -123,12 +123,12 @@ function isRetryableAfterGrant(error: ApiError): boolean {
 }
 
 /** Returns the merge patch that undoes `merge`, by restoring the values from `originalObject`. */
-function inverseOf(merge: unknown, originalObject: unknown): unknown {
-  if (!isObject(merge) || !isObject(originalObject)) return originalObject ?? null;
+function invertMergePatch(mergePatch: unknown, originalObject: unknown): unknown {
+  if (!isObject(mergePatch) || !isObject(originalObject)) return originalObject ?? null;
   return Object.fromEntries(
-    Object.entries(merge).map(([key, value]) => [
+    Object.entries(mergePatch).map(([key, value]) => [
       key,
-      inverseOf(value, originalObject[key] ?? (sharedMaps.includes(key) ? {} : undefined)),
+      invertMergePatch(value, originalObject[key] ?? (sharedMaps.includes(key) ? {} : undefined)),
     ]),
   );
 }
@@ -140,10 +140,10 @@ export function readObject(client: Client, target: ObjectName): Promise<KubeObje
 export async function patchObject(
   { world, client }: ScenarioDependencies,
   target: ObjectName,
-  merge: unknown,
+  mergePatch: unknown,
 ): Promise<void> {
   await withRetry(world, () =>
-    client.for(kindInfoOf(target)).patch(target, 'merge', merge, { fieldManager }),
+    client.for(kindInfoOf(target)).patch(target, 'merge', mergePatch, { fieldManager }),
   );
 }
 

@@ -16,16 +16,16 @@ export function parseObservations(request: unknown): Observation[] {
 
 function parseObservation(input: unknown): Observation {
   const fields = propertiesOf(input);
-  const invalid = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
+  const invalidFieldError = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
   const readString = (name: string, pattern: RegExp) => {
     const value = fields[name];
     if (typeof value === 'string' && pattern.test(value)) return value;
-    throw invalid(name);
+    throw invalidFieldError(name);
   };
   const readNumber = (name: string) => {
     const value = fields[name];
     if (typeof value === 'number' && Number.isFinite(value) && value >= 0) return value;
-    throw invalid(name);
+    throw invalidFieldError(name);
   };
   return {
     service: readString('service', /^[-a-z0-9]{1,63}\/[-a-z0-9]{1,63}$/),

@@ -5,13 +5,13 @@ const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown',
 const triesMax = 10;
 
 /** Sets or removes the taint by which an administrator confirms that a node is off. Rejects with ApiError. */
-export async function setOutOfService(client: Client, nodeName: string, isOut: boolean): Promise<void> {
+export async function setOutOfService(client: Client, nodeName: string, isOutOfService: boolean): Promise<void> {
   const nodeClient = client.for<Node>(nodeKind);
   for (let attempt = 1; ; attempt += 1) {
     const { metadata, spec } = await nodeClient.get(undefined, nodeName);
     const taints = [
       ...(spec?.taints ?? []).filter(({ key }) => key !== taint.key),
-      ...(isOut ? [taint] : []),
+      ...(isOutOfService ? [taint] : []),
     ];
     try {
       await nodeClient.patch({ name: nodeName }, 'merge', {

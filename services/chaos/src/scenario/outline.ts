@@ -1,6 +1,6 @@
 /** Describes the steps of a lab in plain sentences, for learners who do not know the scenario syntax. */
 import { describeFault, type Fault, formatDuration, type StepOutline } from '@kubelab/chaos';
-import { describeCondition, formatCount, objectPhrase } from './condition-clause.js';
+import { describeCondition, formatCount, describeObject } from './condition-clause.js';
 import type { Step, StoreAction } from './scenario.js';
 
 const storeActions: Readonly<Record<StoreAction['action'], string>> = {
@@ -31,15 +31,15 @@ export function outlineOf(step: Step): StepOutline {
 function predicateOf(step: Step): string {
   switch (step.do) {
     case 'apply':
-      return `applies ${listOf(step.objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`))}`;
+      return `applies ${joinWithAnd(step.objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`))}`;
     case 'patch':
-      return `updates ${objectPhrase(step.target)}`;
+      return `updates ${describeObject(step.target)}`;
     case 'delete':
-      return `deletes ${listOf(step.targets.map(objectPhrase))}`;
+      return `deletes ${joinWithAnd(step.targets.map(describeObject))}`;
     case 'certificate':
       return `issues a certificate for Service ${step.service}`;
     case 'rewrite':
-      return `rewrites ${objectPhrase(step.target)} ${step.untilFull ? 'until etcd is full' : formatCount(step.times, 'time')}`;
+      return `rewrites ${describeObject(step.target)} ${step.untilFull ? 'until etcd is full' : formatCount(step.times, 'time')}`;
     case 'store':
       return storeActions[step.request.action];
     case 'fault':
@@ -73,14 +73,14 @@ function faultPhrase(fault: Fault): string {
     case 'disk':
       return `${fault.full ? 'fills' : 'slows down'} the disk of ${targetPhrase(fault.target)}`;
     case 'dns': {
-      const namesText = fault.names === undefined ? '' : ` for ${listOf(fault.names)}`;
+      const namesText = fault.names === undefined ? '' : ` for ${joinWithAnd(fault.names)}`;
       return `${fault.answer === undefined ? 'delays' : 'breaks'} DNS lookups${namesText}`;
     }
     case 'link':
       return `disrupts traffic from ${targetPhrase(fault.from)} to ${targetPhrase(fault.to)}`;
     case 'partition': {
-      const sides = fault.groups.map((group) => listOf(group.map(targetPhrase)));
-      return `partitions the network between ${listOf(sides)}`;
+      const sides = fault.groups.map((group) => joinWithAnd(group.map(targetPhrase)));
+      return `partitions the network between ${joinWithAnd(sides)}`;
     }
     case 'podKill':
       return `kills ${fault.name ?? formatCount(fault.count ?? 1, 'pod')} in namespace ${fault.namespace}`;
@@ -103,6 +103,6 @@ function targetPhrase(target: string): string {
   return targetPhrases.get(target) ?? (target.startsWith('active ') ? `the ${target}` : target);
 }
 
-function listOf(items: readonly string[]): string {
+function joinWithAnd(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;
 }

@@ -12,9 +12,9 @@ import {
 } from '@kubelab/api';
 import { describeFault, FaultError, formatDuration, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
-import { syntaxHintFor, isPattern, parseCondition } from './condition.js';
-import { readChoice, errorAt, fieldOf, itemsOf, rejectUnknownFields, textOf, readStringList } from './fields.js';
-import { incidentOf, lessonOf, stageFields, stageOf } from './lesson.js';
+import { syntaxHintFor, isValidRegExp, parseCondition } from './condition.js';
+import { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, textOf, readStringList } from './fields.js';
+import { parseIncident, parseLesson, stageFields, stageOf } from './lesson.js';
 import { needsVerdict } from './needs.js';
 import {
   type Condition,
@@ -26,7 +26,7 @@ import {
   ScenarioError,
   type Step,
 } from './scenario.js';
-import { parseFaultNode, objectOf, plainValue } from './values.js';
+import { parseFaultNode, toKubeObject, plainValue } from './values.js';
 
 export const stepsMax = 500;
 /** 24 days: the timers of Node.js are limited to 2^31 ms, and fire immediately for longer times. */
@@ -106,7 +106,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
     'a scenario',
   );
   const parser = new StepParser(files, { namespace: textOf(root, 'namespace'), ...options });
-  const steps = itemsOf(root, 'steps', stepsMax).map((step) => parser.parseStep(step));
+  const steps = requireItems(root, 'steps', stepsMax).map((step) => parser.parseStep(step));
   const verdictStep = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
   const usesVerdict = clientField === undefined || verdictStep !== undefined;
   const hasVerdict = readChoice(root, 'verdict', [usesVerdict, !usesVerdict]);
@@ -151,7 +151,7 @@ export function parseRootMap(text: string): YamlMap {
     );
   // Checked here, so that an oversized file is parsed only once.
   const steps = fieldOf(root, 'steps');
-  if (steps?.is === 'list' && steps.items.length > 0) itemsOf(root, 'steps', stepsMax);
+  if (steps?.is === 'list' && steps.items.length > 0) requireItems(root, 'steps', stepsMax);
   return root;
 }
 
@@ -194,8 +194,8 @@ export class StepParser {
     return {
       line: node.line,
       ...this.#parseAction(kind, node, valueNode),
-      ...lessonOf(node),
-      ...incidentOf(node),
+      ...parseLesson(node),
+      ...parseIncident(node),
     };
   }
 
@@ -204,7 +204,7 @@ export class StepParser {
     switch (kind) {
       case 'apply': {
         const objects =
-          typeof value === 'string' ? this.#manifests(value, valueNode) : this.#parseObjects(valueNode);
+          typeof value === 'string' ? this.#parseManifests(value, valueNode) : this.#parseObjects(valueNode);
         const objectNames = objects.map((object) => `${object.kind} ${object.metadata.name}`);
         return { do: kind, objects, text: `apply ${objectNames.join(', ')}` };
       }
@@ -212,7 +212,7 @@ export class StepParser {
         return this.#patch(value, valueNode);
       case 'delete': {
         const namespace = textOf(node, 'namespace');
-        const targets = this.#toArray(value).map((name) => this.#objectName(name, namespace, valueNode));
+        const targets = this.#toArray(value).map((name) => this.#parseObjectName(name, namespace, valueNode));
         return { do: kind, targets, text: `delete ${this.#toArray(value).join(', ')}` };
       }
       case 'rewrite':
@@ -236,7 +236,7 @@ export class StepParser {
         const ms = parseDuration(String(value));
         if (ms === undefined || ms < 0)
           throw errorAt(valueNode, `sleep must be a time like 2s, not '${String(value)}'`);
-        this.#limitTimes(valueNode, ms);
+        this.#checkDurations(valueNode, ms);
         return { do: kind, ms, text: `sleep ${formatDuration(ms)}` };
       }
       case 'outOfService':
@@ -249,7 +249,7 @@ export class StepParser {
       case 'wait':
       case 'expect': {
         const { expectation, text } = this.parseExpectation(kind, value, valueNode);
-        this.#limitTimes(valueNode, expectation.withinMs, expectation.forMs);
+        this.#checkDurations(valueNode, expectation.withinMs, expectation.forMs);
         return { do: 'expect' as const, expectation, text: `${kind} ${text}` };
       }
       default:
@@ -265,7 +265,7 @@ export class StepParser {
         'patch must be a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }',
       );
     rejectUnknownFields(valueNode, ['object', 'namespace', 'merge', 'temporary'], 'a patch');
-    const target = this.#objectName(value.object, value.namespace, valueNode);
+    const target = this.#parseObjectName(value.object, value.namespace, valueNode);
     const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
     const isTemporary = readChoice(valueNode, 'temporary', [false, true]);
     return { do: 'patch' as const, target, merge: value.merge, isTemporary, text };
@@ -283,7 +283,7 @@ export class StepParser {
     };
     return {
       do: 'rewrite' as const,
-      target: this.#objectName(`configmap/${value.configMap}`, value.namespace, valueNode),
+      target: this.#parseObjectName(`configmap/${value.configMap}`, value.namespace, valueNode),
       bytes: readAmount('kibibytes') * 1024,
       times: readAmount('times'),
       untilFull: readChoice(valueNode, 'untilFull', [false, true]),
@@ -293,7 +293,7 @@ export class StepParser {
 
   #parseCertificate(service: string, node: YamlMap) {
     if (!/^[a-z0-9][-a-z0-9]*$/.test(service)) throw errorAt(node, 'certificate needs the name of a Service');
-    const target = this.#objectName(`secret/${service}-tls`, textOf(node, 'namespace'), node);
+    const target = this.#parseObjectName(`secret/${service}-tls`, textOf(node, 'namespace'), node);
     return {
       do: 'certificate' as const,
       service,
@@ -347,7 +347,7 @@ export class StepParser {
       ['object', 'namespace', 'path', 'within', 'for', ...tests],
       `${kind} of a field`,
     );
-    const name = this.#objectName(value.object, value.namespace, valueNode);
+    const name = this.#parseObjectName(value.object, value.namespace, valueNode);
     const path = String(value.path ?? '').replace(/^\{(.*)\}$/, '$1');
     if (path === '' || parseJsonPath(path) === undefined)
       throw errorAt(valueNode, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
@@ -373,14 +373,14 @@ export class StepParser {
     if (is === 'equals')
       return { is, value: typeof value === 'object' ? JSON.stringify(value) : String(value) };
     if (is === 'matches') {
-      if (isPattern(String(value))) return { is, pattern: new RegExp(String(value)).source };
+      if (isValidRegExp(String(value))) return { is, pattern: new RegExp(String(value)).source };
       throw errorAt(valueNode, `matches: '${String(value)}' is not a regular expression`);
     }
     if (typeof value !== 'number') throw errorAt(valueNode, `${is} must be a number`);
     return { is, value };
   }
 
-  #limitTimes(valueNode: YamlNode, ...timesMs: readonly number[]): void {
+  #checkDurations(valueNode: YamlNode, ...timesMs: readonly number[]): void {
     if (timesMs.some((ms) => ms > durationMsMax))
       throw errorAt(valueNode, `a duration must be at most ${formatDuration(durationMsMax)}`);
   }
@@ -393,7 +393,7 @@ export class StepParser {
   }
 
   /** `value` is the name of a file, or the text of manifests. */
-  #manifests(value: string, valueNode: YamlNode): readonly KubeObject[] {
+  #parseManifests(value: string, valueNode: YamlNode): readonly KubeObject[] {
     const text = isFileName(value) ? this.#files[value] : value;
     if (text === undefined) throw errorAt(valueNode, `apply: the file ${value} does not exist`);
     try {
@@ -415,14 +415,14 @@ export class StepParser {
 
   #parseObjects(valueNode: YamlNode): readonly KubeObject[] {
     return (valueNode.is === 'list' ? valueNode.items : [valueNode]).map((node) => {
-      const object = objectOf(node);
+      const object = toKubeObject(node);
       if (isKubeObject(object)) return withNamespace(object, this.#namespace);
       throw errorAt(node, 'apply needs an object with apiVersion, kind and metadata, or the name of a file');
     });
   }
 
   /** Parses names like kubectl: `deployment/web`, `deploy/web`. */
-  #objectName(value: unknown, namespace: unknown, valueNode: YamlNode): ObjectName {
+  #parseObjectName(value: unknown, namespace: unknown, valueNode: YamlNode): ObjectName {
     const [, resource = '', name = ''] = /^([\w.-]+)\/([\w.:-]+)$/.exec(String(value)) ?? [];
     const customKind = { group: '', version: '', kind: resource, namespaced: true };
     const kindInfo =
@@ -433,8 +433,8 @@ export class StepParser {
         `an object must be named as KIND/NAME, such as deployment/web, not '${String(value)}'`,
       );
     const { group, version, kind } = kindInfo;
-    const inNamespace = typeof namespace === 'string' ? namespace : this.#namespace;
-    return { kind: { group, version, kind }, namespace: kindInfo.namespaced ? inNamespace : undefined, name };
+    const effectiveNamespace = typeof namespace === 'string' ? namespace : this.#namespace;
+    return { kind: { group, version, kind }, namespace: kindInfo.namespaced ? effectiveNamespace : undefined, name };
   }
 
   #toArray(value: unknown): readonly unknown[] {

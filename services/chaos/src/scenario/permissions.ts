@@ -61,10 +61,10 @@ export async function isAllowed(
 export async function requirePermissions(
   client: Client,
   user: Identity,
-  needed: () => readonly Permission[],
+  listNeededPermissions: () => readonly Permission[],
 ): Promise<void> {
   try {
-    for (const permission of new Map(needed().map((entry) => [JSON.stringify(entry), entry])).values()) {
+    for (const permission of new Map(listNeededPermissions().map((entry) => [JSON.stringify(entry), entry])).values()) {
       if (permission.name === temporaryGrantName)
         throw new WireError('invalidArgument', `the name ${temporaryGrantName} is reserved`);
       // An administrator can also start a scenario while the API is down.

@@ -74,7 +74,7 @@ export class ScenarioRun {
         emitStep(passed + 1, 'running', steps[passed]?.text ?? '', { loan: id }),
       ),
     );
-    const incident = new IncidentReporter(tracer, this.#undoLog);
+    const incidentReporter = new IncidentReporter(tracer, this.#undoLog);
     try {
       if (hasVerdict) {
         verdict.start();
@@ -92,7 +92,7 @@ export class ScenarioRun {
           const stepStartedAtMs = tracer.nowMs();
           if (hasClient) await runner.requireTargets(step);
           const observation = await runner.take(step, signal);
-          await incident.passed(step, stepStartedAtMs, observation);
+          await incidentReporter.passed(step, stepStartedAtMs, observation);
           passed += 1;
           emitStep(index + 1, 'passed', observation === '' ? step.text : `${step.text}: ${observation}`);
           if (hasClient && step === steps.at(-1)) await runner.waitForFaultsToExpire(signal);
@@ -157,11 +157,11 @@ export class ScenarioRun {
   async #warmUp(startedMs: number, signal: AbortSignal): Promise<void> {
     const { verdict, world } = this.#dependencies;
     const deadlineMs = startedMs + warmUpMs;
-    const isWarm = () => {
+    const areClientsRunning = () => {
       const { requests, skipped } = verdict.status().services;
       return verdict.wroteAfter(startedMs) && (requests > 0 || skipped !== undefined);
     };
-    while (!isWarm() && world.clock.monotonicMs() < deadlineMs && !signal.aborted)
+    while (!areClientsRunning() && world.clock.monotonicMs() < deadlineMs && !signal.aborted)
       await world.timers.sleep(pollIntervalMs);
   }
 

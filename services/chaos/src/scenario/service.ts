@@ -32,7 +32,7 @@ export class Scenarios {
   readonly #dependencies: ServiceDependencies;
   readonly #labs: Labs;
   readonly #undoLog: UndoLog;
-  readonly #loaded: Promise<void>;
+  readonly #undoLogLoaded: Promise<void>;
   #currentRun: ScenarioRun | undefined;
   #timer: Timer | undefined;
   #loadError: string | undefined;
@@ -44,7 +44,7 @@ export class Scenarios {
     this.#dependencies = dependencies;
     this.#labs = new Labs(world, dependencies.labsDirectory);
     this.#undoLog = new UndoLog({ disk: world.disk, path });
-    this.#loaded = this.#undoLog.load().then(
+    this.#undoLogLoaded = this.#undoLog.load().then(
       () => this.#undoLater(),
       (error: unknown) => {
         log.error({ path, error }, 'the last scenario cannot be undone');
@@ -85,7 +85,7 @@ export class Scenarios {
     const { dependencies, close } = this.#dependencies.surroundings();
     try {
       await requirePermissions(dependencies.client, user, () => scenario.steps.flatMap(permissionsOf));
-      await this.#loaded;
+      await this.#undoLogLoaded;
       const reason = this.#reasonNotToRun(scenario, dependencies.calls.componentNames);
       if (reason !== undefined) throw new WireError('failedPrecondition', reason);
       const emit = (event: ScenarioEvent) => void stream.send({ head: event, payload: noBytes });

@@ -18,7 +18,7 @@ export class StepRunner {
   readonly #undoLog: UndoLog;
   readonly #writer: ObjectWriter;
   readonly #certificates = new Certificates();
-  #leaderBefore: string | undefined;
+  #leaderBeforeFault: string | undefined;
 
   /** `reason` is recorded with each fault. */
   constructor(
@@ -100,17 +100,17 @@ export class StepRunner {
   async #inject(step: Step & { do: 'fault' }): Promise<string> {
     const { engine, verdict } = this.#dependencies;
     await this.#undoLog.add({ is: 'faults', reason: this.#reason });
-    this.#leaderBefore = verdict.raft.leader;
+    this.#leaderBeforeFault = verdict.raft.leader;
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#reason });
     this.#faultNamesById.set(record.id, step.as);
     const summary = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
     return [summary, ...(record.warnings ?? [])].join('; ');
   }
 
-  async #setOutOfService(node: string, isOut: boolean): Promise<void> {
-    if (isOut) await this.#undoLog.add({ is: 'taint', node });
-    await withRetry(this.#dependencies.world, () => setOutOfService(this.#dependencies.client, node, isOut));
-    if (!isOut) await this.#undoLog.remove({ is: 'taint', node });
+  async #setOutOfService(node: string, isOutOfService: boolean): Promise<void> {
+    if (isOutOfService) await this.#undoLog.add({ is: 'taint', node });
+    await withRetry(this.#dependencies.world, () => setOutOfService(this.#dependencies.client, node, isOutOfService));
+    if (!isOutOfService) await this.#undoLog.remove({ is: 'taint', node });
   }
 
   async #heal(faultName: string | undefined): Promise<string> {
@@ -158,16 +158,16 @@ export class StepRunner {
 
   #evaluationContext(sinceMs: number): EvaluationContext {
     const { verdict, engine, world } = this.#dependencies;
-    const lastId = [...this.#faultNamesById.keys()].at(-1);
+    const lastFaultId = [...this.#faultNamesById.keys()].at(-1);
     return {
       ...this.#dependencies,
       sinceMs,
-      leaderBefore: this.#leaderBefore,
+      leaderBeforeFault: this.#leaderBeforeFault,
       nowMs: () => world.clock.monotonicMs(),
       leader: () => verdict.raft.leader,
       verdict: () => verdict.status(),
       wroteAfter: (ms) => verdict.wroteAfter(ms),
-      lastFault: () => (lastId === undefined ? undefined : engine.find(lastId)),
+      lastFault: () => (lastFaultId === undefined ? undefined : engine.find(lastFaultId)),
     };
   }
 

@@ -52,8 +52,8 @@ export async function restoreQuota({ calls }: ScenarioDependencies): Promise<voi
   const members = calls.componentNames.filter((name) => kindOf(name) === 'etcd-raft');
   const query = (memberNames: readonly string[], request: StoreAction) =>
     Promise.allSettled(memberNames.map((name) => calls.call(name, 'store.maintain', request)));
-  const lifted = await query(members, { action: 'unlimit' });
-  const unresponsive = members.filter((_, index) => lifted[index]?.status === 'rejected');
+  const unlimitResults = await query(members, { action: 'unlimit' });
+  const unresponsive = members.filter((_, index) => unlimitResults[index]?.status === 'rejected');
   const disarmResults = await query(
     members.filter((name) => !unresponsive.includes(name)),
     { action: 'disarm' },

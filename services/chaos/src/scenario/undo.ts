@@ -18,7 +18,7 @@ import { restoreQuota } from './store.js';
  * Faults, a full etcd and objects such as webhooks can block the other cleanup requests, so they are undone
  * first. A `loan` is a temporary RBAC grant, and a `lentObject` was created with such a grant.
  */
-const order: readonly UndoEntry['is'][] = [
+const undoOrder: readonly UndoEntry['is'][] = [
   'faults',
   'quota',
   'lentObject',
@@ -40,7 +40,7 @@ export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog)
   const failures: string[] = [];
   // Among the `lentObject` entries, cluster-scoped objects come first.
   const rank = (entry: UndoEntry) =>
-    order.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
+    undoOrder.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
   for (const entry of undoLog.entries.reverse().sort((a, b) => rank(a) - rank(b))) {
     // Keep the grant while any `lentObject` remains, because deleting that object requires the grant.
     if (entry.is === 'loan' && undoLog.entries.some(({ is }) => is === 'lentObject')) continue;

@@ -14,7 +14,7 @@ export function plainValue(node: YamlNode): unknown {
 /**
  * Converts an inline Kubernetes object. Its kind's schema determines which fields are booleans or numbers.
  */
-export function objectOf(node: YamlNode): unknown {
+export function toKubeObject(node: YamlNode): unknown {
   const object = plainValue(node);
   if (!isKubeObject(object)) return object;
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();

@@ -23,7 +23,7 @@ import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { ReadinessLog } from '../report/readiness-log.js';
-import { checkedKindCount, isReady, ownerOf, describeUnconverged } from './convergence.js';
+import { checkedKindCount, isReady, controllerUidOf, describeUnconverged } from './convergence.js';
 
 /** The interval of checks while objects change. */
 const checkIntervalMs = 250;
@@ -116,7 +116,7 @@ export class ControllersVerdict {
     const readyNodes = nodeNames
       .flatMap((name) => this.#informers.nodes.get(name) ?? [])
       .filter(({ status }) =>
-        status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
+        status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'),
       );
     const schedulable = readyNodes.filter(({ spec }) => spec?.unschedulable !== true);
     return (schedulable.length > 0 ? schedulable : readyNodes).flatMap(
@@ -146,11 +146,11 @@ export class ControllersVerdict {
     const { replicaSets, statefulSets, daemonSets } = this.#informers;
     const desiredCounts = new Map<string, number>();
     for (const replicaSet of replicaSets.list())
-      desiredCounts.set(labelOf('ReplicaSet', replicaSet), replicaSet.spec?.replicas ?? 1);
+      desiredCounts.set(displayNameOf('ReplicaSet', replicaSet), replicaSet.spec?.replicas ?? 1);
     for (const statefulSet of statefulSets.list())
-      desiredCounts.set(labelOf('StatefulSet', statefulSet), statefulSet.spec?.replicas ?? 1);
+      desiredCounts.set(displayNameOf('StatefulSet', statefulSet), statefulSet.spec?.replicas ?? 1);
     for (const daemonSet of daemonSets.list())
-      desiredCounts.set(labelOf('DaemonSet', daemonSet), daemonSet.status?.desiredNumberScheduled ?? 0);
+      desiredCounts.set(displayNameOf('DaemonSet', daemonSet), daemonSet.status?.desiredNumberScheduled ?? 0);
     return desiredCounts;
   }
 
@@ -187,21 +187,21 @@ export class ControllersVerdict {
 
   #recordReadyPods(): void {
     const { replicaSets, statefulSets, daemonSets, pods } = this.#informers;
-    const labels = new Map([
-      ...replicaSets.list().map((set) => [set.metadata.uid, labelOf('ReplicaSet', set)] as const),
-      ...statefulSets.list().map((set) => [set.metadata.uid, labelOf('StatefulSet', set)] as const),
-      ...daemonSets.list().map((set) => [set.metadata.uid, labelOf('DaemonSet', set)] as const),
+    const ownerNames = new Map([
+      ...replicaSets.list().map((set) => [set.metadata.uid, displayNameOf('ReplicaSet', set)] as const),
+      ...statefulSets.list().map((set) => [set.metadata.uid, displayNameOf('StatefulSet', set)] as const),
+      ...daemonSets.list().map((set) => [set.metadata.uid, displayNameOf('DaemonSet', set)] as const),
     ]);
     const readyCounts = new Map<string, number>();
     for (const pod of pods.list()) {
-      const label = labels.get(ownerOf(pod.metadata));
-      if (label === undefined || !isReady(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
-      readyCounts.set(label, (readyCounts.get(label) ?? 0) + 1);
+      const ownerName = ownerNames.get(controllerUidOf(pod.metadata));
+      if (ownerName === undefined || !isReady(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
+      readyCounts.set(ownerName, (readyCounts.get(ownerName) ?? 0) + 1);
     }
     this.#dependencies.readiness.recordCounts(this.#dependencies.world.clock.monotonicMs(), readyCounts);
   }
 }
 
-function labelOf(kind: string, { metadata }: KubeObject): string {
+function displayNameOf(kind: string, { metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace}/${metadata.name}`;
 }

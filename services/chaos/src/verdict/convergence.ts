@@ -49,7 +49,7 @@ function checkDeployment(deployment: Deployment): string[] {
   if (spec?.paused === true) return [];
   const desiredReplicas = spec?.replicas ?? 1;
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status ?? {};
-  if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
+  if (!isGenerationObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
   if (isDeploymentSettled(deployment)) return [];
   const counts = `${availableReplicas} of ${desiredReplicas} available, ${updatedReplicas} updated, ${replicas} total`;
   return [`Deployment ${nameOf(metadata)}: ${counts}${stallReason(status?.conditions)}`];
@@ -68,7 +68,7 @@ function checkReplicaSet(
 ): string[] {
   const desiredReplicas = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
-  if (!isObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
+  if (!isGenerationObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
   if (pods !== desiredReplicas) return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   if ((status?.replicas ?? 0) !== pods)
     return [
@@ -76,7 +76,7 @@ function checkReplicaSet(
     ];
   const availableCount = status?.availableReplicas ?? 0;
   // The availability of a Deployment's ReplicaSet is reported for the Deployment.
-  if (availableCount === desiredReplicas || ownerOf(metadata) !== undefined) return [];
+  if (availableCount === desiredReplicas || controllerUidOf(metadata) !== undefined) return [];
   return [`ReplicaSet ${nameOf(metadata)}: ${availableCount} of ${desiredReplicas} available`];
 }
 
@@ -86,25 +86,25 @@ function checkStatefulSet(
 ): string[] {
   const desiredReplicas = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
-  if (!isObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
+  if (!isGenerationObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
   if (pods !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   const ready = status?.readyReplicas ?? 0;
   if (ready !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)}: ${ready} of ${desiredReplicas} ready`];
   const strategy = spec?.updateStrategy;
-  const isPartial = strategy?.type === 'OnDelete' || (strategy?.rollingUpdate?.partition ?? 0) > 0;
+  const isPartialRollout = strategy?.type === 'OnDelete' || (strategy?.rollingUpdate?.partition ?? 0) > 0;
   const { currentRevision, updateRevision } = status ?? {};
-  if (isPartial || currentRevision === updateRevision) return [];
+  if (isPartialRollout || currentRevision === updateRevision) return [];
   return [`StatefulSet ${nameOf(metadata)} is updating from ${currentRevision} to ${updateRevision}`];
 }
 
 function checkDaemonSet({ metadata, spec, status }: DaemonSet): string[] {
   const { desiredNumberScheduled = 0, numberReady = 0, updatedNumberScheduled = 0 } = status ?? {};
-  const misscheduled = status?.numberMisscheduled ?? 0;
-  if (!isObserved(metadata, status)) return [`DaemonSet ${nameOf(metadata)} is not reconciled yet`];
+  const misscheduledCount = status?.numberMisscheduled ?? 0;
+  if (!isGenerationObserved(metadata, status)) return [`DaemonSet ${nameOf(metadata)} is not reconciled yet`];
   if (numberReady !== desiredNumberScheduled)
     return [`DaemonSet ${nameOf(metadata)}: ${numberReady} of ${desiredNumberScheduled} ready`];
-  if (misscheduled > 0)
-    return [`DaemonSet ${nameOf(metadata)} runs on ${misscheduled} nodes where it should not`];
+  if (misscheduledCount > 0)
+    return [`DaemonSet ${nameOf(metadata)} runs on ${misscheduledCount} nodes where it should not`];
   if (spec?.updateStrategy?.type === 'OnDelete' || updatedNumberScheduled === desiredNumberScheduled)
     return [];
   return [`DaemonSet ${nameOf(metadata)}: ${updatedNumberScheduled} of ${desiredNumberScheduled} updated`];
@@ -127,7 +127,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
     );
     const slices = slicesOf.get(nameOf(metadata)) ?? [];
     const [primaryFamily = 'IPv4', ...otherFamilies] = spec?.ipFamilies ?? [];
-    const inEndpoints = (endpointsByService.get(nameOf(metadata)) ?? [])
+    const endpointsAddresses = (endpointsByService.get(nameOf(metadata)) ?? [])
       .flatMap(({ subsets }) => subsets ?? [])
       .flatMap(({ addresses }) => addresses ?? [])
       .map(({ ip }) => ip);
@@ -139,7 +139,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
           addressesOf(selectedPods, family),
         ),
       ),
-      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(selectedPods, primaryFamily)),
+      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, endpointsAddresses, addressesOf(selectedPods, primaryFamily)),
     ];
   });
 }
@@ -166,12 +166,12 @@ function describeMismatch(subject: string, actualAddresses: readonly string[], e
 }
 
 function isActive({ metadata, status }: Pod): boolean {
-  const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed';
-  return metadata.deletionTimestamp === undefined && !isOver;
+  const isFinished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  return metadata.deletionTimestamp === undefined && !isFinished;
 }
 
 export function isReady({ status }: Pod): boolean {
-  return status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
+  return status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true;
 }
 
 function isServing(pod: Pod): boolean {
@@ -180,11 +180,11 @@ function isServing(pod: Pod): boolean {
 
 type Metadata = KubeObject['metadata'];
 
-function isObserved(metadata: Metadata, status: { observedGeneration?: number } | undefined): boolean {
+function isGenerationObserved(metadata: Metadata, status: { observedGeneration?: number } | undefined): boolean {
   return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 
-export function ownerOf(metadata: Metadata): string | undefined {
+export function controllerUidOf(metadata: Metadata): string | undefined {
   return metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid;
 }
 
@@ -193,7 +193,7 @@ function nameOf({ namespace, name }: Metadata): string {
 }
 
 function groupByOwner(pods: readonly Pod[]): Map<string, Pod[]> {
-  return groupBy(pods, ({ metadata }) => ownerOf(metadata) ?? '');
+  return groupBy(pods, ({ metadata }) => controllerUidOf(metadata) ?? '');
 }
 
 function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {

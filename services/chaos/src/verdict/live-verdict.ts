@@ -8,12 +8,12 @@ import {
 } from '@kubelab/chaos';
 import { type ApiTransport, Client, connectApiserver } from '@kubelab/client';
 import { connectStore } from '@kubelab/store';
-import { currentValueOf, mapLiveValue, type MayChange, type WireContext } from '@kubelab/wire';
+import { currentValueOf, mapLiveValue, type MaybeLive, type WireContext } from '@kubelab/wire';
 import type { Address, Timer, TlsMaterial } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
 import { buildFailoverReport, type Measurements } from '../report/failover-report.js';
 import { FailureLog } from '../report/failure-log.js';
-import { incidentOfFault } from '../report/fault-incident.js';
+import { fetchFaultIncident } from '../report/fault-incident.js';
 import { GapLog } from '../report/gap-log.js';
 import { OperationLog } from '../report/operation-log.js';
 import { RaftLog } from '../report/raft-log.js';
@@ -43,7 +43,7 @@ const pollIntervalMs = 100;
 const convergenceMaxMs = 120_000;
 
 /** Without any one of these components, the verdict's Service gets no pods or no address that works. */
-const neededForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
+const kindsForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
 
 export interface LiveVerdictDependencies {
   readonly operationsPerSecond?: number | undefined;
@@ -53,7 +53,7 @@ export interface LiveVerdictDependencies {
   /** All components of the cluster. */
   readonly components: Addresses;
   /** The apiservers in service. An apiserver that is joining or leaving is listed only in `components`. */
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
 }
 
 type FinishedFault = Pick<FaultRecord, 'id' | 'text' | 'injectedAtMs' | 'healedAtMs'> &
@@ -76,10 +76,10 @@ interface RunningCheckers {
 export class LiveVerdict {
   readonly #dependencies: LiveVerdictDependencies;
   readonly #members: Addresses;
-  readonly #memberAddresses: MayChange<readonly Address[]>;
+  readonly #memberAddresses: MaybeLive<readonly Address[]>;
   readonly #apiservers: Addresses;
   readonly #poller: RaftPoller;
-  #measured: Measurements = emptyMeasurements();
+  #measurements: Measurements = emptyMeasurements();
   #checkers: RunningCheckers | undefined;
   #lastReport: VerdictReport = offReport;
   #polling: Timer | undefined;
@@ -92,7 +92,7 @@ export class LiveVerdict {
 
   constructor(dependencies: LiveVerdictDependencies) {
     this.#dependencies = dependencies;
-    this.#members = mapLiveValue(dependencies.components, membersOf);
+    this.#members = mapLiveValue(dependencies.components, etcdMembersOf);
     this.#memberAddresses = mapLiveValue(this.#members, Object.values<Address>);
     this.#apiservers = mapLiveValue(dependencies.apiservers, (list) =>
       indexByComponent(list, currentValueOf(dependencies.components)),
@@ -101,28 +101,28 @@ export class LiveVerdict {
   }
 
   get raft(): RaftLog {
-    return this.#measured.raft;
+    return this.#measurements.raft;
   }
 
   /** Returns whether a write that started after the monotonic time `ms` has been acknowledged. */
   wroteAfter(ms: number): boolean {
-    this.#checkers?.store.observe();
-    return this.#measured.operations.wroteAfter(ms);
+    this.#checkers?.store.flushToLog();
+    return this.#measurements.operations.wroteAfter(ms);
   }
 
   start(clients: number = clientsDefault): VerdictReport {
     if (this.#checkers !== undefined) return this.status();
     const { context, tls, components } = this.#dependencies;
     const { world, telemetry } = context;
-    this.#measured = { ...emptyMeasurements(), raft: this.#measured.raft };
-    const { operations, watches, readiness, failures } = this.#measured;
+    this.#measurements = { ...emptyMeasurements(), raft: this.#measurements.raft };
+    const { operations, watches, readiness, failures } = this.#measurements;
     const store = new StoreVerdict({
       world,
       clients: Math.min(clients, clientsMax),
       operationsPerSecond: this.#dependencies.operationsPerSecond,
       log: operations,
       members: this.#members,
-      connect: (only) => connectStore(context, { addresses: only ? [only] : this.#memberAddresses, tls }),
+      connect: (member) => connectStore(context, { addresses: member ? [member] : this.#memberAddresses, tls }),
     });
     const transport = connectApiserver(context, { addresses: this.#dependencies.apiservers, tls });
     const client = new Client(transport);
@@ -137,8 +137,8 @@ export class LiveVerdict {
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentValueOf(components))),
       getService: (key) => controllers.getService(key),
       // While no watch works, the known endpoints may be stale.
-      readyEndpoints: (key) => (watches.isOpen() ? 0 : controllers.readyEndpoints(key)),
-      missingKinds: () => this.#missingKinds(neededForServices),
+      readyEndpoints: (key) => (watches.hasOpenGap() ? 0 : controllers.readyEndpoints(key)),
+      missingKinds: () => this.#missingKinds(kindsForServices),
     });
     const watch = new WatchVerdict({
       world,
@@ -223,11 +223,11 @@ export class LiveVerdict {
 
   async #measureEffects(record: FinishedFault): Promise<FailoverReport> {
     const { clock, timers } = this.#dependencies.context.world;
-    const monotonic = (epochMs: number) => clock.monotonicMs() - (clock.nowMs() - epochMs);
-    const fromMs = monotonic(record.injectedAtMs);
-    const healedAtMs = monotonic(record.healedAtMs ?? clock.nowMs());
+    const toMonotonicMs = (epochMs: number) => clock.monotonicMs() - (clock.nowMs() - epochMs);
+    const fromMs = toMonotonicMs(record.injectedAtMs);
+    const healedAtMs = toMonotonicMs(record.healedAtMs ?? clock.nowMs());
     const checkers = this.#checkers;
-    const measured = this.#measured;
+    const measurements = this.#measurements;
     const getDesiredPods = () => checkers?.controllers.desiredPodCounts() ?? new Map<string, number>();
     const waitUntil = async (condition: () => boolean) => {
       while (!condition() && clock.monotonicMs() < healedAtMs + recoveryMaxMs && !this.#closed)
@@ -241,12 +241,12 @@ export class LiveVerdict {
     // A stopped verdict does not check any more operations.
     if (checkers !== undefined)
       await waitUntil(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
-    checkers?.store.observe();
+    checkers?.store.flushToLog();
     const { context, tls, components } = this.#dependencies;
     const address = currentValueOf(components)['history-0'];
     const incident =
-      address && !this.#closed ? await incidentOfFault(context, { address, tls }, record.id) : undefined;
-    return buildFailoverReport(record, measured, { ...span, judgedToMs: checkers?.store.judgedToMs }, incident);
+      address && !this.#closed ? await fetchFaultIncident(context, { address, tls }, record.id) : undefined;
+    return buildFailoverReport(record, measurements, { ...span, verifiedUntilMs: checkers?.store.judgedToMs }, incident);
   }
 
   async close(): Promise<void> {
@@ -257,18 +257,18 @@ export class LiveVerdict {
   }
 
   #hasRecovered(fromMs: number, healedMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
-    const { raft, watches, readiness } = this.#measured;
+    const { raft, watches, readiness } = this.#measurements;
     if (raft.leader === undefined) return false;
     if (this.#checkers === undefined) return true;
     const arePodsRecovered = readiness
-      .losses(fromMs, desiredPods)
+      .findLosses(fromMs, desiredPods)
       .every(({ wholeAtMs }) => wholeAtMs < Number.POSITIVE_INFINITY);
-    return this.wroteAfter(healedMs) && !watches.isOpen() && arePodsRecovered;
+    return this.wroteAfter(healedMs) && !watches.hasOpenGap() && arePodsRecovered;
   }
 
   #reportOf({ store, watch, controllers, services, sinceMs }: RunningCheckers): VerdictReport {
-    const judged = store.status();
-    const { finding } = judged;
+    const storeStatus = store.status();
+    const { finding } = storeStatus;
     const counterexample =
       finding === undefined
         ? {}
@@ -284,22 +284,22 @@ export class LiveVerdict {
     const { kinds, converged, waitingFor } = controllers.status();
     const missingKinds = converged ? [] : this.#missingKinds(['controller-manager', 'scheduler']);
     const missingKindMessages = missingKinds.map((kind) => `a ${kind}: this cluster has none`);
-    const { isWell, ...serviceStats } = services.status();
+    const { isHealthy, ...serviceStats } = services.status();
     const report: VerdictReport = {
       state: 'watching',
       sinceMs,
       store: {
-        operations: judged.operations,
-        unknown: judged.unknown,
-        checkedTo: judged.checkedTo,
-        linearizable: judged.linearizable,
+        operations: storeStatus.operations,
+        unknown: storeStatus.unknown,
+        checkedTo: storeStatus.checkedTo,
+        linearizable: storeStatus.linearizable,
         ...counterexample,
       },
       watch: { watches, events, gaps, duplicates, backwards, ...(example === undefined ? {} : { example }) },
       controllers: { kinds, converged, waitingFor: [...missingKindMessages, ...waitingFor] },
       services: serviceStats,
     };
-    return { ...report, state: this.#computeState(report, judged.undecided.length > 0, isWell) };
+    return { ...report, state: this.#computeState(report, storeStatus.undecided.length > 0, isHealthy) };
   }
 
   #missingKinds(kinds: readonly TargetKind[]): TargetKind[] {
@@ -307,17 +307,17 @@ export class LiveVerdict {
     return kinds.filter((kind) => !present.includes(kind));
   }
 
-  #computeState(report: VerdictReport, isUndecided: boolean, isServed: boolean): VerdictState {
+  #computeState(report: VerdictReport, isUndecided: boolean, isServiceHealthy: boolean): VerdictState {
     const { clock } = this.#dependencies.context.world;
     if (isViolated(report)) return 'violated';
     if (isUndecided) return 'undecided';
     const sinceFaultMs = clock.monotonicMs() - this.#faultChangedAtMs;
     // All operations that started during a fault have been checked.
-    const isJudged =
+    const isChecked =
       report.store.linearizable === true && clock.nowMs() - report.store.checkedTo < sinceFaultMs;
     const hasNoFaults = this.#activeFaultIds.size === 0;
     const { converged } = report.controllers;
-    if (hasNoFaults && isJudged && converged && isServed && report.watch.events > 0) return 'clean';
+    if (hasNoFaults && isChecked && converged && isServiceHealthy && report.watch.events > 0) return 'clean';
     const runningForMs = clock.nowMs() - report.sinceMs;
     const waitedMs = Math.min(sinceFaultMs, runningForMs);
     return hasNoFaults && !converged && waitedMs > convergenceMaxMs ? 'undecided' : 'watching';
@@ -347,13 +347,13 @@ export class LiveVerdict {
     const { clock } = this.#dependencies.context.world;
     const atMs = clock.monotonicMs();
     const members = await this.#poller.poll();
-    this.#measured.raft.add(atMs, members, this.#poller.memberCount);
+    this.#measurements.raft.add(atMs, members, this.#poller.memberCount);
   }
 }
 
 type AddressesByName = Readonly<Record<string, Address>>;
 
-function membersOf(components: AddressesByName): AddressesByName {
+function etcdMembersOf(components: AddressesByName): AddressesByName {
   return Object.fromEntries(Object.entries(components).filter(([name]) => kindOf(name) === 'etcd-raft'));
 }
 

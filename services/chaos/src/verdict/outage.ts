@@ -14,11 +14,11 @@ export class OutageDetector {
   /** Monotonic time of the first failed request after the last success. */
   #firstFailureAtMs: number | undefined;
   #consecutiveFailures = 0;
-  #longestMs = 0;
+  #longestOutageMs = 0;
 
   /** The duration of the longest outage that exceeded the limit, otherwise undefined. */
   get violationMs(): number | undefined {
-    return this.#longestMs > outageMaxMs ? this.#longestMs : undefined;
+    return this.#longestOutageMs > outageMaxMs ? this.#longestOutageMs : undefined;
   }
 
   succeeded(): void {
@@ -35,6 +35,6 @@ export class OutageDetector {
     this.#firstFailureAtMs ??= request.atMs;
     this.#consecutiveFailures += 1;
     if (this.#consecutiveFailures >= failuresMin)
-      this.#longestMs = Math.max(this.#longestMs, request.nowMs - this.#firstFailureAtMs);
+      this.#longestOutageMs = Math.max(this.#longestOutageMs, request.nowMs - this.#firstFailureAtMs);
   }
 }

@@ -53,10 +53,10 @@ export class ServiceVerdict {
   #deployTask: Promise<void> | undefined;
   #requestCount = 0;
   #failedCount = 0;
-  #inFlight = 0;
+  #inFlightCount = 0;
   #nodeIndex = 0;
   /** True after the first successful request. Failures count only from then on. */
-  #isUp = false;
+  #hasEverSucceeded = false;
   #lastSucceeded = false;
   #lastFailure: string | undefined;
   readonly #outage = new OutageDetector();
@@ -115,20 +115,20 @@ export class ServiceVerdict {
     }
   }
 
-  status(): VerdictReport['services'] & { readonly isWell: boolean } {
+  status(): VerdictReport['services'] & { readonly isHealthy: boolean } {
     const { violationMs } = this.#outage;
     const missingKinds = this.#missingKinds();
-    if (!this.#isUp && missingKinds.length > 0)
+    if (!this.#hasEverSucceeded && missingKinds.length > 0)
       return {
         requests: 0,
         failed: 0,
-        isWell: true,
+        isHealthy: true,
         skipped: `this cluster has no ${missingKinds.join(' and no ')}`,
       };
     return {
       requests: this.#requestCount,
       failed: this.#failedCount,
-      isWell: this.#lastSucceeded,
+      isHealthy: this.#lastSucceeded,
       ...(this.#lastFailure === undefined ? {} : { lastFailure: this.#lastFailure }),
       ...(violationMs === undefined ? {} : { outageMs: Math.round(violationMs) }),
     };
@@ -166,13 +166,13 @@ export class ServiceVerdict {
   async #probeAndRecord(): Promise<void> {
     const { world, failures } = this.#dependencies;
     const atMs = world.clock.monotonicMs();
-    this.#inFlight += 1;
+    this.#inFlightCount += 1;
     const failure = await this.#probeOnce();
-    this.#inFlight -= 1;
+    this.#inFlightCount -= 1;
     if (this.#stopping.signal.aborted) return;
     this.#lastSucceeded = failure === undefined;
-    if (failure === undefined) this.#isUp = true;
-    if (!this.#isUp) return;
+    if (failure === undefined) this.#hasEverSucceeded = true;
+    if (!this.#hasEverSucceeded) return;
     this.#requestCount += 1;
     if (failure === undefined) return this.#outage.succeeded();
     const readyEndpoints = this.#dependencies.readyEndpoints(`${this.#dependencies.namespace}/${appName}`);
@@ -186,7 +186,7 @@ export class ServiceVerdict {
   async #probeOnce(): Promise<string | undefined> {
     const target = this.#nextTarget();
     if (target === undefined) return 'no node is Ready';
-    if (this.#inFlight > inFlightMax) return `${inFlightMax} requests are already waiting`;
+    if (this.#inFlightCount > inFlightMax) return `${inFlightMax} requests are already waiting`;
     return this.#dependencies.request(target, timeoutMs);
   }
 

@@ -1,6 +1,6 @@
 import {
   type Finding,
-  judge,
+  checkHistory,
   Recorder,
   type RevisionEntry,
   runClient,
@@ -42,7 +42,7 @@ const configurationsMax = 100_000;
 export interface StoreVerdictDependencies {
   readonly world: World;
   /** Returns a new store client that uses all members, or only one. */
-  readonly connect: (only?: Address) => Store;
+  readonly connect: (member?: Address) => Store;
   readonly members: Addresses;
   /** The number of clients that use all members. In addition, one client per member uses only that member. */
   readonly clients: number;
@@ -102,13 +102,13 @@ export class StoreVerdict {
    */
   readonly #nameUseCounts = new Map<string, number>();
   #timer: Timer | undefined;
-  #operations = 0;
+  #operationCount = 0;
   #unknown = 0;
   /** Milliseconds since the epoch. `judgedToMs` is the same moment in monotonic time. */
   #checkedToMs = 0;
   #judgedToMs = Number.NEGATIVE_INFINITY;
-  #judgedWindows = 0;
-  #latest: RevisionEntry | undefined;
+  #checkedWindowCount = 0;
+  #latestResponse: RevisionEntry | undefined;
   #undecided: string[] = [];
   #finding: Finding | undefined;
   #maintenanceStore: Store | undefined;
@@ -157,10 +157,10 @@ export class StoreVerdict {
   status(): StoreStatus {
     const uncheckedWindows = this.#unjudged();
     return {
-      operations: this.#operations + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
+      operations: this.#operationCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
       unknown: this.#unknown + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknown, 0),
       checkedTo: Math.round(this.#checkedToMs),
-      linearizable: this.#finding !== undefined ? false : this.#judgedWindows > 0 ? true : null,
+      linearizable: this.#finding !== undefined ? false : this.#checkedWindowCount > 0 ? true : null,
       undecided: this.#undecided,
       finding: this.#finding,
     };
@@ -172,7 +172,7 @@ export class StoreVerdict {
   }
 
   /** Adds the operations of windows that are not checked yet to the log. */
-  observe(): void {
+  flushToLog(): void {
     for (const { recorder } of this.#unjudged()) this.#dependencies.log.take(recorder);
   }
 
@@ -206,7 +206,7 @@ export class StoreVerdict {
         ...dependencies,
         name: `watcher-${index}`,
         store,
-        ...(index === 0 ? {} : { leaveAfterMsMax: windowMs / 2 }),
+        ...(index === 0 ? {} : { disconnectAfterMsMax: windowMs / 2 }),
       }),
     );
     return { number, prefix, recorder, watching, watchers, clients: new Set() };
@@ -216,16 +216,16 @@ export class StoreVerdict {
   #rotateWindow(): void {
     const previousWindow = this.#window;
     if (previousWindow === undefined || this.#stopping.signal.aborted || this.#closingCount >= closingWindowsMax) return;
-    const highestRevision = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
+    const highestRevision = previousWindow.recorder.revisions.reduce((highest, { revision }) => Math.max(highest, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
-    const startRevision = Math.max(highestRevision, this.#latest?.revision ?? 0, 1);
+    const startRevision = Math.max(highestRevision, this.#latestResponse?.revision ?? 0, 1);
     this.#window = this.#openWindow(previousWindow.number + 1, startRevision);
     this.#closeWindow(previousWindow);
   }
 
   /** After end(), the client finishes its operation and disconnects. */
-  #startClient(name: string, only?: Address): { end(): void } {
-    const store = this.#dependencies.connect(only);
+  #startClient(name: string, member?: Address): { end(): void } {
+    const store = this.#dependencies.connect(member);
     let isFinished = false;
     const clientTask = this.#runClient(name, store, () => isFinished || this.#stopping.signal.aborted)
       .then(() => store.close())
@@ -238,9 +238,9 @@ export class StoreVerdict {
     };
   }
 
-  async #runClient(name: string, store: Store, isOver: () => boolean): Promise<void> {
+  async #runClient(name: string, store: Store, shouldStop: () => boolean): Promise<void> {
     const { world, clients, members } = this.#dependencies;
-    for (let window = this.#window; window !== undefined && !isOver(); window = this.#window) {
+    for (let window = this.#window; window !== undefined && !shouldStop(); window = this.#window) {
       // The longest random pause between a client's operations: twice the mean pause that gives the target
       // rate.
       const thinkMsMax =
@@ -250,7 +250,7 @@ export class StoreVerdict {
       const { recorder, prefix } = clientWindow;
       const workload: Workload = { ...workloadDefault, prefix, thinkMsMax, deadlineMs };
       clientWindow.clients.add(name);
-      const stop = () => isOver() || this.#window !== clientWindow;
+      const stop = () => shouldStop() || this.#window !== clientWindow;
       await runClient({ name, world, store, recorder, workload, stop });
       clientWindow.clients.delete(name);
     }
@@ -264,13 +264,13 @@ export class StoreVerdict {
     this.#closingCount += 1;
     this.#closingWindows.add(window);
     this.#checkQueue = this.#checkQueue
-      .then(() => this.#judge(window, closedAt))
+      .then(() => this.#checkWindow(window, closedAt))
       .finally(() => {
         this.#closingCount -= 1;
       });
   }
 
-  async #judge(window: Window, closedAt: { epochMs: number; monotonicMs: number }): Promise<void> {
+  async #checkWindow(window: Window, closedAt: { epochMs: number; monotonicMs: number }): Promise<void> {
     const { world, log } = this.#dependencies;
     const { recorder } = window;
     while (window.clients.size > 0) await world.timers.sleep(pollMs);
@@ -279,19 +279,19 @@ export class StoreVerdict {
     await Promise.all(window.watchers);
     const { revisions } = recorder;
     log.take(recorder);
-    log.judged(writeOutcomes(recorder));
+    log.addOutcomes(writeOutcomes(recorder));
     const answeredCount = recorder.completedCount;
-    if (this.#latest !== undefined) revisions.push(this.#latest);
-    const bounds = { lateMs: 0, earlyToleranceMs: 0, disturbedAtMs: [] };
-    const { finding, undecided } = judge(recorder, bounds, { configurationsMax });
-    this.#latest = revisions.reduce<RevisionEntry | undefined>(
+    if (this.#latestResponse !== undefined) revisions.push(this.#latestResponse);
+    const bounds = { lateToleranceMs: 0, earlyToleranceMs: 0, disturbedAtMs: [] };
+    const { finding, undecided } = checkHistory(recorder, bounds, { configurationsMax });
+    this.#latestResponse = revisions.reduce<RevisionEntry | undefined>(
       (latest, entry) => (latest === undefined || entry.revision > latest.revision ? entry : latest),
       undefined,
     );
     this.#closingWindows.delete(window);
-    this.#operations += answeredCount;
+    this.#operationCount += answeredCount;
     this.#unknown += recorder.unknown;
-    this.#judgedWindows += 1;
+    this.#checkedWindowCount += 1;
     this.#checkedToMs = closedAt.epochMs;
     this.#judgedToMs = closedAt.monotonicMs;
     this.#undecided = [...this.#undecided, ...undecided].slice(-undecidedMax);
@@ -317,8 +317,8 @@ export class StoreVerdict {
         { deadlineMs },
       );
       const revision = response?.header.revision ?? 0;
-      const isLate = () => recorder.watches.some((watch) => watch.completeRevision < revision);
-      while (isLate() && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
+      const isWatchBehind = () => recorder.watches.some((watch) => watch.completeRevision < revision);
+      while (isWatchBehind() && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
     }

@@ -83,7 +83,7 @@ export class WatchLedger {
     const position = this.#positions.get(watch);
     if (position === undefined) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
-      if (version <= position.completeTo) this.#judgeFor(watch, position, storedEvent);
+      if (version <= position.completeTo) this.#checkDelivered(watch, position, storedEvent);
       storedEvent.seenBy.delete(watch);
     }
     this.#positions.delete(watch);
@@ -182,13 +182,13 @@ export class WatchLedger {
     if (completedVersions.length === 0 || (lagVersions > 0 && cutoffVersion < this.#settledTo + settleEvery)) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
       if (version > cutoffVersion) continue;
-      for (const [watch, position] of this.#positions) this.#judgeFor(watch, position, storedEvent);
+      for (const [watch, position] of this.#positions) this.#checkDelivered(watch, position, storedEvent);
       this.#eventsByVersion.delete(version);
     }
     this.#settledTo = Math.max(this.#settledTo, cutoffVersion);
   }
 
-  #judgeFor(
+  #checkDelivered(
     watch: string,
     { startVersion, completeTo }: Position,
     { event, source, seenBy }: StoredEvent,
@@ -205,9 +205,9 @@ export class WatchLedger {
    * can be checked only from here on.
    */
   #dropOldest(): void {
-    const oldest = [...this.#eventsByVersion.keys()].sort((a, b) => a - b).slice(0, storedEventsMax / 10);
-    for (const version of oldest) this.#eventsByVersion.delete(version);
-    const cutoffVersion = oldest.at(-1) ?? 0;
+    const oldestVersions = [...this.#eventsByVersion.keys()].sort((a, b) => a - b).slice(0, storedEventsMax / 10);
+    for (const version of oldestVersions) this.#eventsByVersion.delete(version);
+    const cutoffVersion = oldestVersions.at(-1) ?? 0;
     this.#settledTo = Math.max(this.#settledTo, cutoffVersion);
     for (const position of this.#positions.values()) {
       if (position.completeTo >= cutoffVersion || position.startVersion >= cutoffVersion) continue;

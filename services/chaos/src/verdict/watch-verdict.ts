@@ -13,7 +13,7 @@ const writeEveryMs = 200;
 const writesPerDelete = 15;
 const retryMs = 100;
 /** Half of the watches disconnect at random times and then resume. */
-const leaveAfterMsMax = 3_000;
+const disconnectAfterMsMax = 3_000;
 const labelSelector = 'kubelab.dev/verdict=watch';
 const labels = { 'kubelab.dev/verdict': 'watch' };
 
@@ -41,7 +41,7 @@ interface WatchSpec {
   /** Ends the watch. */
   readonly signal: AbortSignal;
   /** The watch disconnects at random times and then resumes. */
-  readonly leaves?: boolean;
+  readonly disconnectsRandomly?: boolean;
   /** The gaps of this watch are recorded. */
   readonly isMeasured?: boolean;
 }
@@ -57,7 +57,7 @@ export class WatchVerdict {
   readonly #tasks = new Set<Promise<unknown>>();
   #apiserverWatches: PerEntry<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
-  readonly #lastEventMs = new Map<string, number>();
+  readonly #lastEventAtMs = new Map<string, number>();
 
   constructor(dependencies: WatchVerdictDependencies) {
     this.#dependencies = dependencies;
@@ -79,7 +79,7 @@ export class WatchVerdict {
     const sharedOptions = { client: new Client(transport), signal: controller.signal };
     const watches: readonly WatchSpec[] = [
       { ...sharedOptions, name: `watch of ${apiserver}` },
-      { ...sharedOptions, name: `reconnecting watch of ${apiserver}`, leaves: true },
+      { ...sharedOptions, name: `reconnecting watch of ${apiserver}`, disconnectsRandomly: true },
     ];
     const watchTask = Promise.all(watches.map((spec) => this.#watch(spec)))
       .then(() => transport.close())
@@ -111,12 +111,12 @@ export class WatchVerdict {
   async #runWriter(): Promise<void> {
     const { world, transport, namespace } = this.#dependencies;
     const { signal } = this.#stopping;
-    const maps = new Client(transport).for<ConfigMap>(configMapKind);
+    const configMaps = new Client(transport).for<ConfigMap>(configMapKind);
     for (let turn = 1; !signal.aborted; turn += 1) {
       const name = `watched-${world.random.int(objectCount)}`;
       try {
-        if (turn % writesPerDelete === 0) await maps.delete({ namespace, name }, {}, { signal });
-        else await this.#put(maps, name, `${turn}`);
+        if (turn % writesPerDelete === 0) await configMaps.delete({ namespace, name }, {}, { signal });
+        else await this.#put(configMaps, name, `${turn}`);
       } catch (error) {
         // A failed write is ignored. If it was applied, the watches report it and are compared.
         if (!(error instanceof ApiError)) throw error;
@@ -125,24 +125,24 @@ export class WatchVerdict {
     }
   }
 
-  async #put(maps: ReturnType<typeof mapsOf>, name: string, content: string): Promise<void> {
+  async #put(configMaps: ReturnType<typeof configMapsOf>, name: string, content: string): Promise<void> {
     const { namespace } = this.#dependencies;
     const { signal } = this.#stopping;
     const data = { content };
     const wrote = (type: SeenEvent['type'], response: ConfigMap) =>
       this.#ledger.wrote({ type, name, resourceVersion: versionOf(response), content });
     try {
-      wrote('MODIFIED', await maps.patch({ namespace, name }, 'merge', { data }, { signal }));
+      wrote('MODIFIED', await configMaps.patch({ namespace, name }, 'merge', { data }, { signal }));
     } catch (error) {
       if (!isNotFound(error)) throw error;
-      const map: ConfigMap = {
+      const configMap: ConfigMap = {
         apiVersion: 'v1',
         kind: 'ConfigMap',
         metadata: { name, namespace, labels },
         data,
       };
       try {
-        wrote('ADDED', await maps.create(map, { signal }));
+        wrote('ADDED', await configMaps.create(configMap, { signal }));
       } catch (createError) {
         if (!isConflict(createError)) throw createError;
       }
@@ -154,21 +154,21 @@ export class WatchVerdict {
     const { world, gaps } = this.#dependencies;
     const recordInterruption = () => {
       if (isMeasured && !signal.aborted)
-        gaps.beginGap(name, this.#lastEventMs.get(name) ?? world.clock.monotonicMs());
+        gaps.beginGap(name, this.#lastEventAtMs.get(name) ?? world.clock.monotonicMs());
     };
-    const maps = mapsOf(client);
+    const configMaps = configMapsOf(client);
     let startVersion: number | undefined;
     while (!signal.aborted) {
       try {
         if (startVersion === undefined) {
           startVersion = Number(
-            (await maps.list({ namespace: this.#dependencies.namespace, labelSelector }, { signal }))
+            (await configMaps.list({ namespace: this.#dependencies.namespace, labelSelector }, { signal }))
               .resourceVersion,
           );
           if (signal.aborted) return;
           this.#ledger.addWatch(name, startVersion);
         }
-        await this.#watchOnce(spec, maps);
+        await this.#watchOnce(spec, configMaps);
         recordInterruption();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -181,23 +181,23 @@ export class WatchVerdict {
     }
   }
 
-  async #watchOnce({ name, signal, leaves }: WatchSpec, maps: ReturnType<typeof mapsOf>): Promise<void> {
+  async #watchOnce({ name, signal, disconnectsRandomly }: WatchSpec, configMaps: ReturnType<typeof configMapsOf>): Promise<void> {
     const { world, namespace, gaps } = this.#dependencies;
     const disconnectController = new AbortController();
     const stopped = () => disconnectController.abort();
     signal.addEventListener('abort', stopped, { once: true });
     const resourceVersion = `${this.#ledger.resumeVersionOf(name) ?? 0}`;
-    const timer = leaves
-      ? world.timers.setTimeout(stopped, world.random.next() * leaveAfterMsMax)
+    const timer = disconnectsRandomly
+      ? world.timers.setTimeout(stopped, world.random.next() * disconnectAfterMsMax)
       : undefined;
     try {
-      for await (const event of maps.watch(
+      for await (const event of configMaps.watch(
         { namespace, labelSelector, resourceVersion },
         disconnectController.signal,
       )) {
         if (disconnectController.signal.aborted) return;
         const nowMs = world.clock.monotonicMs();
-        this.#lastEventMs.set(name, nowMs);
+        this.#lastEventAtMs.set(name, nowMs);
         gaps.endGap(name, nowMs);
         this.#recordEvent(name, event);
       }
@@ -223,7 +223,7 @@ export class WatchVerdict {
   }
 }
 
-function mapsOf(client: Client) {
+function configMapsOf(client: Client) {
   return client.for<ConfigMap>(configMapKind);
 }
 

@@ -147,8 +147,8 @@ class IngressReconciler {
     if (nodePorts === undefined) return;
     const rejectionMessage = await ensureNodePorts(client, service, nodePorts, callContext);
     if (rejectionMessage === undefined) return;
-    const need = `Ingresses need the NodePorts ${nodePorts.http} and ${nodePorts.https}`;
-    const message = `${need}. Give other ones to the Service that has them. ${rejectionMessage}`;
+    const requirement = `Ingresses need the NodePorts ${nodePorts.http} and ${nodePorts.https}`;
+    const message = `${requirement}. Give other ones to the Service that has them. ${rejectionMessage}`;
     events.record(service, { type: 'Warning', reason: 'NodePortTaken', message, trace: callContext.trace });
   }
 

@@ -52,7 +52,7 @@ async function reconcile(
     return;
   }
   if (!isUninitialized(node) && providerIdOf(node) !== '') return;
-  const metadata = await instances.metadata(node);
+  const metadata = await instances.getMetadata(node);
   if (metadata === undefined) return;
   const { addresses } = metadata;
   const latestNode =
@@ -84,5 +84,5 @@ function isUninitialized({ spec }: Node): boolean {
 }
 
 function isReady({ status }: Node): boolean {
-  return status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
+  return status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true;
 }

@@ -93,9 +93,9 @@ class LoadBalancerReconciler {
   async reconcile(nodes: readonly Node[], isEdited: boolean): Promise<CloudError | undefined> {
     const service = this.#service;
     const published = service.status?.loadBalancer?.ingress ?? [];
-    const isForeign = published.length > 0 && !this.#balancers.recognizes(service);
-    if (!wantsBalancer(service) || isForeign) {
-      if (hasFinalizer(service)) await this.#remove(isForeign);
+    const hasOtherController = published.length > 0 && !this.#balancers.recognizes(service);
+    if (!wantsBalancer(service) || hasOtherController) {
+      if (hasFinalizer(service)) await this.#remove(hasOtherController);
       return undefined;
     }
     if (published.length === 0 && nodes.length === 0) {
@@ -131,12 +131,12 @@ class LoadBalancerReconciler {
     return this.#patch([...otherFinalizers, finalizer], { loadBalancer: { ingress } });
   }
 
-  async #remove(isForeign: boolean): Promise<void> {
+  async #remove(hasOtherController: boolean): Promise<void> {
     this.#recordEvent('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.ensureDeleted(this.#service);
     const { finalizers = [] } = this.#service.metadata;
     const otherFinalizers = finalizers.filter((entry) => entry !== finalizer);
-    await this.#patch(otherFinalizers, isForeign ? undefined : { loadBalancer: null });
+    await this.#patch(otherFinalizers, hasOtherController ? undefined : { loadBalancer: null });
     this.#recordEvent('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 

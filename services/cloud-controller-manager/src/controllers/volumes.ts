@@ -29,9 +29,9 @@ export function volumeController(disks: Disks): CloudController {
     eventSource: disks.driver,
     workers: 4,
     start: (context, queue) => {
-      let loaded: Promise<Reconcile> | undefined;
+      let loadedReconciler: Promise<Reconcile> | undefined;
       const loadIfNeeded = (driver: string | undefined) => {
-        if (loaded === undefined && driver === disks.driver) queue.add(loadKey);
+        if (loadedReconciler === undefined && driver === disks.driver) queue.add(loadKey);
       };
       context
         .informer<PersistentVolumeClaim>(claimKind)
@@ -42,13 +42,13 @@ export function volumeController(disks: Disks): CloudController {
       queue.add(storageClassKey);
       return async (key, callContext) => {
         if (key === storageClassKey) return ensureStorageClass(context, disks, callContext);
-        loaded ??= import('../volumes/start.js')
+        loadedReconciler ??= import('../volumes/start.js')
           .then(({ startVolumeControllers }) => startVolumeControllers(context, disks, queue))
           .catch((error: unknown) => {
-            loaded = undefined;
+            loadedReconciler = undefined;
             throw error;
           });
-        const reconcile = await loaded;
+        const reconcile = await loadedReconciler;
         return key === loadKey ? undefined : reconcile(key, callContext);
       };
     },

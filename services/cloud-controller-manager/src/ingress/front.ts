@@ -162,10 +162,10 @@ export class IngressFront {
    * address, and a node may always reach its pods.
    */
   #policyVerdictFor({ host, port }: Backend): Verdict | undefined {
-    const index = this.#policies.currentIndex();
+    const policyIndex = this.#policies.currentIndex();
     return (
-      index &&
-      allowed(index, { from: { pod: this.#controllerPod }, ...index.targetAt(host, port), protocol: 'TCP' })
+      policyIndex &&
+      allowed(policyIndex, { from: { pod: this.#controllerPod }, ...policyIndex.targetAt(host, port), protocol: 'TCP' })
     );
   }
 

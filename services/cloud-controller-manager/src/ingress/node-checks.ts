@@ -1,11 +1,11 @@
 import type { Node } from '@kubelab/api';
 import { HealthChecks, type Informer, type OpenProbe } from '@kubelab/client';
-import { currentValueOf, type MayChange } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { Backend } from './backends.js';
 
 export interface CheckedNodes {
-  readonly names: MayChange<readonly string[]>;
+  readonly names: MaybeLive<readonly string[]>;
   readonly openProbe: OpenProbe;
 }
 

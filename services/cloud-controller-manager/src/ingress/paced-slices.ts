@@ -13,13 +13,13 @@ const serviceOf = ({ metadata }: EndpointSlice): string =>
  */
 export class PacedSlices {
   readonly #slices: Informer<EndpointSlice>;
-  readonly #index: Index<EndpointSlice>;
+  readonly #slicesByService: Index<EndpointSlice>;
   readonly #pacer: EndpointSyncLimiter | undefined;
   #snapshot: Snapshot | undefined;
 
   constructor(world: World, slices: Informer<EndpointSlice>) {
     this.#slices = slices;
-    this.#index = slices.index((slice) => [serviceOf(slice)]);
+    this.#slicesByService = slices.index((slice) => [serviceOf(slice)]);
     this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       return () => {
@@ -38,7 +38,7 @@ export class PacedSlices {
 
   /** `serviceKey` is `NAMESPACE/NAME`. */
   get(serviceKey: string): readonly EndpointSlice[] {
-    return (this.#snapshot ?? this.#index).get(serviceKey) ?? [];
+    return (this.#snapshot ?? this.#slicesByService).get(serviceKey) ?? [];
   }
 
   stop(): void {
@@ -47,6 +47,6 @@ export class PacedSlices {
 
   #takeSnapshot(): Snapshot {
     const serviceKeys = this.#slices.list().map(serviceOf);
-    return new Map(serviceKeys.map((serviceKey) => [serviceKey, [...this.#index.get(serviceKey)]]));
+    return new Map(serviceKeys.map((serviceKey) => [serviceKey, [...this.#slicesByService.get(serviceKey)]]));
   }
 }

@@ -38,13 +38,13 @@ export class RequestReports {
       timers,
       telemetry,
       role: 'ingress',
-      identify: () => ({ isRelayed: true }),
+      identifyClient: () => ({ isRelayed: true }),
     });
   }
 
   start({ socket, method }: IncomingMessage, route: Route | undefined): RequestReport {
-    const nowMs = this.#telemetry.tracer.nowMs();
-    const trace = this.#hops.start(route?.service ?? '', nowMs, () => ({
+    const startedAtMs = this.#telemetry.tracer.nowMs();
+    const trace = this.#hops.start(route?.service ?? '', startedAtMs, () => ({
       protocol: 'HTTP',
       source: socketText({ address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 }),
       destination: socketText({ address: socket.localAddress ?? '', port: socket.localPort ?? 0 }),
@@ -56,7 +56,7 @@ export class RequestReports {
     const recordOutcome = (result: CountedOutcome, status?: number) => {
       if (outcome !== undefined) return;
       outcome = result;
-      if (route !== undefined) this.#counter.add(route.service, result, Math.round(nowMs));
+      if (route !== undefined) this.#counter.add(route.service, result, Math.round(startedAtMs));
       if (trace !== undefined) trace.status = status;
     };
     const recordAttempt = (backend: Backend, result: 'connected' | 'refused' | 'timeout' | 'denied') => {

@@ -66,23 +66,23 @@ export class IngressServer {
   readonly #tlsContexts = new WeakMap<Certificate, SecureContext | Error>();
   readonly #roundRobin = new RoundRobin();
   /** The latest response of each connection. */
-  readonly #latest = new WeakMap<Duplex, ServerResponse>();
+  readonly #latestResponses = new WeakMap<Duplex, ServerResponse>();
   /** For each request, the listener for the status of its backend's response. */
-  readonly #onStatus = new WeakMap<object, (status: number) => void>();
+  readonly #statusListeners = new WeakMap<object, (status: number) => void>();
 
   constructor(options: IngressServerOptions) {
     this.#options = options;
     // Flush the headers early, because the body of an event stream or upload may begin much later.
-    this.#proxy.on('proxyReq', (outgoing, request) => {
-      if (hasBody(request)) sendHeadersSoon(outgoing);
+    this.#proxy.on('proxyReq', (backendRequest, request) => {
+      if (hasBody(request)) sendHeadersSoon(backendRequest);
     });
     this.#proxy.on('proxyRes', ({ statusCode = 0 }, request, response) => {
-      this.#onStatus.get(request)?.(statusCode);
+      this.#statusListeners.get(request)?.(statusCode);
       sendHeadersSoon(response);
     });
-    this.#proxy.on('proxyReqWs', (outgoing, request) => {
-      const onResponse = ({ statusCode = 0 }: IncomingMessage) => this.#onStatus.get(request)?.(statusCode);
-      outgoing.once('upgrade', onResponse).once('response', onResponse);
+    this.#proxy.on('proxyReqWs', (backendRequest, request) => {
+      const onResponse = ({ statusCode = 0 }: IncomingMessage) => this.#statusListeners.get(request)?.(statusCode);
+      backendRequest.once('upgrade', onResponse).once('response', onResponse);
     });
     const secure = createSecureServer({
       maxHeaderSize,
@@ -118,7 +118,7 @@ export class IngressServer {
       socket.once('close', () => this.#sockets.delete(socket));
     });
     server.on('request', (request, response) => {
-      this.#latest.set(request.socket, response);
+      this.#latestResponses.set(request.socket, response);
       whenRoutesReady(() => void this.#serve(request, response));
     });
     server.on('upgrade', (request, socket, head) => {
@@ -130,14 +130,14 @@ export class IngressServer {
       const serveAsHttp = () => serveWithoutUpgrade(server, request, { socket, head });
       // With pipelining, an earlier response on this connection may still be in progress, and must finish
       // first.
-      const latest = this.#latest.get(socket);
-      if (latest === undefined || latest.closed) {
+      const latestResponse = this.#latestResponses.get(socket);
+      if (latestResponse === undefined || latestResponse.closed) {
         serveAsHttp();
         return;
       }
       // The socket has no error listener while it waits, and an unhandled error would crash the process.
       socket.once('error', () => socket.destroy());
-      latest.once('close', serveAsHttp);
+      latestResponse.once('close', serveAsHttp);
     });
   }
 
@@ -154,7 +154,7 @@ export class IngressServer {
     // Do not retry a request with a body, because the body can be streamed only once.
     const attemptLimit = hasBody(request) || this.#options.isStrict ? 1 : attemptsMax;
     for (const backend of this.#roundRobin.next(route.service, route.backends).slice(0, attemptLimit)) {
-      this.#onStatus.set(request, (status) => report.backendResponded(backend, status));
+      this.#statusListeners.set(request, (status) => report.backendResponded(backend, status));
       try {
         await this.#proxy.web(request, response, proxyOptionsFor(backend));
         return;
@@ -183,7 +183,7 @@ export class IngressServer {
       socket.end(`HTTP/1.1 ${code} ${text}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
       return;
     }
-    this.#onStatus.set(request, (status) => report.backendResponded(target, status));
+    this.#statusListeners.set(request, (status) => report.backendResponded(target, status));
     try {
       await this.#proxy.ws(request, socket as Socket, proxyOptionsFor(target), head);
     } catch (error) {

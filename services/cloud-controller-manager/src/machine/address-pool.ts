@@ -25,7 +25,7 @@ export class AddressPool {
 
   contains(address: string): boolean {
     const parsed = parseIp(address);
-    return parsed !== undefined && containsIp(this.#cidr, parsed) && !this.#isReserved(address);
+    return parsed !== undefined && containsIp(this.#cidr, parsed) && !this.#isNetworkOrBroadcast(address);
   }
 
   holderOf(address: string): string | undefined {
@@ -75,7 +75,7 @@ export class AddressPool {
     this.#holdersByAddress.delete(address);
   }
 
-  #isReserved(address: string): boolean {
+  #isNetworkOrBroadcast(address: string): boolean {
     const broadcastOffset = sizeOfCidr(this.#cidr) - 1;
     return address === addressInCidr(this.#cidr, 0) || address === addressInCidr(this.#cidr, broadcastOffset);
   }

@@ -1,5 +1,5 @@
 import type { Node } from '@kubelab/api';
-import { currentValueOf, type MayChange, onChange } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, onChange } from '@kubelab/wire';
 import type { InstanceMetadata, Instances } from '../provider.js';
 
 const scheme = 'kubelab://';
@@ -11,9 +11,9 @@ const scheme = 'kubelab://';
  * unknown, and none counts as deleted.
  */
 export class MachineInstances implements Instances {
-  readonly #nodeNames: MayChange<readonly string[]>;
+  readonly #nodeNames: MaybeLive<readonly string[]>;
 
-  constructor(nodeNames: MayChange<readonly string[]>) {
+  constructor(nodeNames: MaybeLive<readonly string[]>) {
     this.#nodeNames = nodeNames;
   }
 
@@ -21,7 +21,7 @@ export class MachineInstances implements Instances {
     return onChange(this.#nodeNames, listener);
   }
 
-  metadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
+  getMetadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
     const instanceMetadata = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
     return Promise.resolve(currentValueOf(this.#nodeNames).includes(name) ? instanceMetadata : undefined);
   }
@@ -32,7 +32,7 @@ export class MachineInstances implements Instances {
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
     const nodeNames = currentValueOf(this.#nodeNames);
-    const isGone = spec?.providerID === `${scheme}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
-    return Promise.resolve(!isGone);
+    const isRemoved = spec?.providerID === `${scheme}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
+    return Promise.resolve(!isRemoved);
   }
 }

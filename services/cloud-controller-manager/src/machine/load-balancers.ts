@@ -24,7 +24,7 @@ export interface MachineNetwork {
   readonly tryPort?: TryPort;
 }
 
-const loopback = /^127\./;
+const loopbackPattern = /^127\./;
 
 /**
  * Load balancers on a single machine: each Service gets a dedicated IP. The kube-proxies listen on that IP
@@ -49,14 +49,14 @@ export class MachineLoadBalancers implements LoadBalancers {
   recognizes(service: Service): boolean {
     const serviceId = serviceIdOf(service);
     const addresses = publishedAddresses(service);
-    const inPool = addresses.filter((address) => this.#poolOf(address)?.contains(address) === true);
-    for (const address of inPool) {
+    const poolAddresses = addresses.filter((address) => this.#poolOf(address)?.contains(address) === true);
+    for (const address of poolAddresses) {
       const pool = this.#poolOf(address);
       if (pool?.addressOf(serviceId) === undefined) pool?.reserve(serviceId, address);
     }
     // A loopback address outside the range also belongs to this provider: the range changes with the
     // cluster's port, and no other provider publishes loopback addresses.
-    return inPool.length > 0 || addresses.some((address) => loopback.test(address));
+    return poolAddresses.length > 0 || addresses.some((address) => loopbackPattern.test(address));
   }
 
   async ensure(service: Service): Promise<readonly LoadBalancerIngress[]> {
@@ -80,7 +80,7 @@ export class MachineLoadBalancers implements LoadBalancers {
     const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];
     if (address === undefined) return undefined;
     const problem = await this.#tryPort?.(address, port, 'TCP');
-    return problem && describePortProblem(problem, { address, port, lowest: port });
+    return problem && describePortProblem(problem, { address, port, lowestPort: port });
   }
 
   ensureDeleted(service: Service): Promise<void> {
@@ -107,27 +107,27 @@ export class MachineLoadBalancers implements LoadBalancers {
     const tryPort = this.#tryPort;
     if (tryPort === undefined) return;
     const problems: string[] = [];
-    const lowest = Math.min(...ports.map(({ port }) => port));
+    const lowestPort = Math.min(...ports.map(({ port }) => port));
     for (const { port, protocol = 'TCP' } of ports) {
       if (protocol !== 'TCP' && protocol !== 'UDP') continue;
       const problem = await tryPort(address, port, protocol);
       if (problem === undefined) return;
-      problems.push(describePortProblem(problem, { address, port, lowest }));
+      problems.push(describePortProblem(problem, { address, port, lowestPort }));
     }
     if (problems.length > 0) throw new CloudError([...new Set(problems)].join('; '));
   }
 }
 
 /**
- * `lowest` is the Service's lowest port. The suggested sysctl has a single value, which must cover all ports.
+ * `lowestPort` is the Service's lowest port. The suggested sysctl has a single value, which must cover all ports.
  */
 function describePortProblem(
   problem: PortProblem,
-  { address, port, lowest }: { readonly address: string; readonly port: number; readonly lowest: number },
+  { address, port, lowestPort }: { readonly address: string; readonly port: number; readonly lowestPort: number },
 ): string {
   if (problem === 'noSuchAddress') return `this machine does not have the address ${address}`;
   if (problem === 'inUse') return `another program of this machine uses port ${port} on all addresses`;
-  const command = lowPortsCommand(lowest);
+  const command = lowPortsCommand(lowestPort);
   return `only root may listen on port ${port}; '${command}' allows it to all users`;
 }
 

@@ -1,5 +1,5 @@
 import { diskDriver } from '@kubelab/api/machine-disks';
-import type { MayChange } from '@kubelab/wire';
+import type { MaybeLive } from '@kubelab/wire';
 import type { CloudProvider, Disks } from '../provider.js';
 import type { DiskOptions } from './disks/connect.js';
 import { MachineInstances } from './instances.js';
@@ -8,7 +8,7 @@ import { MachineLoadBalancers, type MachineNetwork } from './load-balancers.js';
 export interface MachineOptions {
   readonly loadBalancers: MachineNetwork;
   /** The names of all nodes. If absent or empty, the provider neither initializes nor deletes Nodes. */
-  readonly nodes?: MayChange<readonly string[]> | undefined;
+  readonly nodes?: MaybeLive<readonly string[]> | undefined;
   /** Not set if the nodes share no directory. The provider then offers no disks. */
   readonly disks?: DiskOptions | undefined;
 }
@@ -17,16 +17,16 @@ export interface MachineOptions {
  * Creates kubelab's built-in cloud provider, for a cluster whose nodes are processes or containers on a
  * single machine.
  */
-export function machineProvider({ loadBalancers, nodes, disks }: MachineOptions): CloudProvider {
+export function createMachineProvider({ loadBalancers, nodes, disks }: MachineOptions): CloudProvider {
   return {
     name: 'kubelab',
     loadBalancers: new MachineLoadBalancers(loadBalancers),
     ...(nodes === undefined ? {} : { instances: new MachineInstances(nodes) }),
-    ...(disks === undefined ? {} : { disks: machineDisks(disks) }),
+    ...(disks === undefined ? {} : { disks: createMachineDisks(disks) }),
   };
 }
 
-function machineDisks(options: DiskOptions): Disks {
+function createMachineDisks(options: DiskOptions): Disks {
   return {
     driver: diskDriver,
     storageClassName: 'disk',

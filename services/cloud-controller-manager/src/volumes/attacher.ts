@@ -27,14 +27,14 @@ export async function reconcileAttachment(
   attachment: VolumeAttachment,
   callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
-  const isDeleted = attachment.metadata.deletionTimestamp !== undefined;
+  const isTerminating = attachment.metadata.deletionTimestamp !== undefined;
   try {
-    await (isDeleted ? detach : attach)(context, attachment, callContext);
-    return isDeleted ? undefined : recheck;
+    await (isTerminating ? detach : attach)(context, attachment, callContext);
+    return isTerminating ? undefined : recheck;
   } catch (error) {
     const message = failureMessageOf(error);
-    const errorField = isDeleted ? 'detachError' : 'attachError';
-    const status = { attached: isDeleted && attachment.status?.attached === true };
+    const errorField = isTerminating ? 'detachError' : 'attachError';
+    const status = { attached: isTerminating && attachment.status?.attached === true };
     const time = timestamp(context.world.clock.nowMs());
     if (attachment.status?.[errorField]?.message !== message)
       await writeStatus(context, attachment, { ...status, [errorField]: { message, time } }, callContext);

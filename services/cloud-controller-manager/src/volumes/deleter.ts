@@ -28,13 +28,13 @@ export async function reclaim(
       callContext,
     );
   };
-  const isDeleted = deletionTimestamp !== undefined;
+  const isTerminating = deletionTimestamp !== undefined;
   const hasDeletePolicy = spec.persistentVolumeReclaimPolicy === 'Delete';
   // The disk is deleted only if the PV is Released, or is terminating and has no claim. Otherwise, only the
   // finalizer is updated to match the reclaim policy.
-  if (!hasDeletePolicy || (status?.phase !== 'Released' && !(isDeleted && spec.claimRef === undefined))) {
+  if (!hasDeletePolicy || (status?.phase !== 'Released' && !(isTerminating && spec.claimRef === undefined))) {
     // A finalizer cannot be added to a terminating object.
-    if (!hasDeletePolicy || !isDeleted) await setFinalizer(hasDeletePolicy);
+    if (!hasDeletePolicy || !isTerminating) await setFinalizer(hasDeletePolicy);
     return undefined;
   }
   const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind).list();
@@ -48,7 +48,7 @@ export async function reclaim(
     return retry;
   }
   // The watch reports the deletion as a change, and the next reconcile removes the finalizer.
-  if (isDeleted) await setFinalizer(false);
+  if (isTerminating) await setFinalizer(false);
   else await client.delete({ name }, { preconditions: { uid } }, callContext);
   return undefined;
 }

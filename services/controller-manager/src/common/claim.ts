@@ -28,8 +28,8 @@ export async function claimObjects<T extends KubeObject>(
   callContext: CallContext,
 ): Promise<T[]> {
   const { owner, selector, candidates, isMember } = claim;
-  const isOwnerDeleted = owner.metadata.deletionTimestamp !== undefined;
-  const owned: T[] = [];
+  const isOwnerTerminating = owner.metadata.deletionTimestamp !== undefined;
+  const ownedObjects: T[] = [];
   let mayAdopt: Promise<boolean> | undefined;
   for (const object of candidates) {
     const { metadata } = object;
@@ -37,17 +37,17 @@ export async function claimObjects<T extends KubeObject>(
     if (controller !== undefined && controller.uid !== owner.metadata.uid) continue;
     const selected = matchesSelector(selector, metadata.labels) && isMember?.(object) !== false;
     if (controller !== undefined) {
-      if (selected) owned.push(object);
-      else if (!isOwnerDeleted) await release(context, claim, object, callContext);
+      if (selected) ownedObjects.push(object);
+      else if (!isOwnerTerminating) await release(context, claim, object, callContext);
       continue;
     }
-    if (isOwnerDeleted || !selected || metadata.deletionTimestamp !== undefined) continue;
+    if (isOwnerTerminating || !selected || metadata.deletionTimestamp !== undefined) continue;
     mayAdopt ??= ownerStillExists(context, claim, callContext);
     if (!(await mayAdopt)) continue;
     const adopted = await adopt(context, claim, object, callContext);
-    if (adopted !== undefined) owned.push(adopted);
+    if (adopted !== undefined) ownedObjects.push(adopted);
   }
-  return owned;
+  return ownedObjects;
 }
 
 async function ownerStillExists<T extends KubeObject>(
@@ -57,8 +57,8 @@ async function ownerStillExists<T extends KubeObject>(
 ): Promise<boolean> {
   const { namespace, name, uid } = owner.metadata;
   try {
-    const live = await context.client.for(ownerKind).get(namespace, name, callContext);
-    return live.metadata.uid === uid && live.metadata.deletionTimestamp === undefined;
+    const liveOwner = await context.client.for(ownerKind).get(namespace, name, callContext);
+    return liveOwner.metadata.uid === uid && liveOwner.metadata.deletionTimestamp === undefined;
   } catch (error) {
     if (isNotFound(error)) return false;
     throw error;

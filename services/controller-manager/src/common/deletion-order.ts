@@ -3,7 +3,7 @@ import { isReady, readyCondition } from '../pods.js';
 
 const phases = ['Pending', 'Unknown', 'Running'];
 
-const mostRestarts = (statuses: readonly ContainerStatus[] = []): number =>
+const maxRestartCount = (statuses: readonly ContainerStatus[] = []): number =>
   Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
 
 function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
@@ -26,8 +26,8 @@ export function sortForDeletion(pods: readonly Pod[], costsOf: (pod: Pod) => num
     isReady(pod) ? 1 : 0,
     ...costsOf(pod),
     isReady(pod) ? -Date.parse(readyCondition(pod)?.lastTransitionTime ?? '9999') : 0,
-    -mostRestarts(pod.status?.containerStatuses),
-    -mostRestarts(sidecarStatuses(pod)),
+    -maxRestartCount(pod.status?.containerStatuses),
+    -maxRestartCount(sidecarStatuses(pod)),
     -Date.parse(pod.metadata.creationTimestamp ?? '9999'),
   ];
   const ranked = pods.map((pod) => ({ pod, rank: rankOf(pod) }));

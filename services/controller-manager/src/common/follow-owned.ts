@@ -12,15 +12,15 @@ export interface OwnerType<T extends KubeObject> {
  * Returns the queue key of an object's controlling owner. For an orphan, returns the keys of all owners whose
  * selector matches.
  */
-export function ownerKeys<T extends KubeObject>(
-  informer: Informer<T>,
+export function findOwnerKeys<T extends KubeObject>(
+  ownerInformer: Informer<T>,
   { kind, selectorOf }: OwnerType<T>,
   object: KubeObject,
 ): string[] {
   const { namespace, labels } = object.metadata;
   const owner = controllerOf(object);
   if (owner !== undefined) return owner.kind === kind.kind ? [`${namespace}/${owner.name}`] : [];
-  return informer
+  return ownerInformer
     .inNamespace(namespace)
     .filter((candidate) => matchesSelector(selectorOf(candidate), labels))
     .map(keyOf);
@@ -36,9 +36,9 @@ export function watchOwned<T extends KubeObject>(
   kind: KindInfo,
   queue: WorkQueue,
 ): void {
-  const informer = context.informer<T>(ownerType.kind);
+  const ownerInformer = context.informer<T>(ownerType.kind);
   const enqueueOwners = (object: KubeObject, trace: CallContext['trace']) => {
-    for (const key of ownerKeys(informer, ownerType, object)) queue.add(key, trace);
+    for (const key of findOwnerKeys(ownerInformer, ownerType, object)) queue.add(key, trace);
   };
   context.informer(kind).addHandlers({
     changed: (object, oldObject, trace) => {

@@ -3,14 +3,14 @@ import type { CallContext, WorkQueue } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 import type { Expectations } from './expectations.js';
-import { type OwnerType, ownerKeys } from './follow-owned.js';
-import { lostPodsOf } from './lost-pods.js';
+import { type OwnerType, findOwnerKeys } from './follow-owned.js';
+import { getLostPodTracker } from './lost-pods.js';
 
 /**
  * If the cluster has at least this many pods, pod events are batched, because each reconciliation scans many
  * pods. The delay is 1 ms per `podsPerMs` pods.
  */
-const manyPods = 500;
+const batchingPodsMin = 500;
 const podsPerMs = 50;
 
 /**
@@ -24,12 +24,12 @@ export function watchOwnedPods<T extends KubeObject>(
   expectations: Expectations,
 ): void {
   const { kind } = ownerType;
-  const informer = context.informer<T>(kind);
+  const ownerInformer = context.informer<T>(kind);
   const pods = context.informer<Pod>(podKind);
   // Starts tracking lost pods, which must begin before the first reconciliation.
-  lostPodsOf(context);
+  getLostPodTracker(context);
   const enqueue = (key: string, trace: CallContext['trace']) => {
-    if (pods.size < manyPods) queue.add(key, trace);
+    if (pods.size < batchingPodsMin) queue.add(key, trace);
     else queue.addAfter(key, pods.size / podsPerMs, trace);
   };
   const onPodEvent = (
@@ -37,7 +37,7 @@ export function watchOwnedPods<T extends KubeObject>(
     eventType: 'created' | 'changed' | 'deleted',
     trace: CallContext['trace'],
   ) => {
-    for (const key of ownerKeys(informer, ownerType, pod)) {
+    for (const key of findOwnerKeys(ownerInformer, ownerType, pod)) {
       if (eventType === 'created' && controllerOf(pod) !== undefined) expectations.creationObserved(key);
       if (eventType === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
         expectations.deletionObserved(key, pod.metadata.uid ?? '');

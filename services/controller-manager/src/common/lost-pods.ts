@@ -11,7 +11,7 @@ import { isActive } from '../pods.js';
  */
 const replacedWithinMs = 660_000;
 /** Maximum number of lost pods that are tracked. The oldest entry is dropped first. */
-const lostMax = 1_000;
+const trackedLossesMax = 1_000;
 
 /** Explains in an incident report why a Job's pod was replaced with a delay. */
 const jobBackOff = {
@@ -22,27 +22,27 @@ const jobBackOff = {
 
 interface Loss {
   readonly pod: Pick<Pod, 'metadata'>;
-  readonly owner: string | undefined;
+  readonly ownerUid: string | undefined;
   readonly lostAtMs: number;
   /** The pod was lost before this controller-manager became active, so it may have been replaced already. */
   readonly predatesLeadership: boolean;
 }
 
-const trackersByInformer = new WeakMap<Informer<Pod>, LostPods>();
+const trackersByInformer = new WeakMap<Informer<Pod>, LostPodTracker>();
 
 /**
  * Returns the tracker that all controllers share, and creates it on first use. Call this before the first
  * reconciliation.
  */
-export function lostPodsOf(context: ControllerContext): LostPods {
+export function getLostPodTracker(context: ControllerContext): LostPodTracker {
   const pods = context.informer<Pod>(podKind);
-  const tracker = trackersByInformer.get(pods) ?? new LostPods(context, pods);
+  const tracker = trackersByInformer.get(pods) ?? new LostPodTracker(context, pods);
   trackersByInformer.set(pods, tracker);
   return tracker;
 }
 
 /** Remembers which pods an owner has lost, so that an incident report can name their replacements. */
-export class LostPods {
+export class LostPodTracker {
   readonly #context: ControllerContext;
   /** By the uid of the pod, oldest first. */
   readonly #losses = new Map<string, Loss>();
@@ -85,9 +85,9 @@ export class LostPods {
   ): void {
     const loss = this.#takeLoss(owner, pod);
     const inferred = loss?.predatesLeadership === true ? true : undefined;
-    const kinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
+    const causeKinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
     const subject = podSubject(loss?.pod ?? pod);
-    const causes = kinds.map((kind): StepCause => ({ kind, subject, inferred, otherwise: true }));
+    const causes = causeKinds.map((kind): StepCause => ({ kind, subject, inferred, otherwise: true }));
     // A StatefulSet reuses the name, so the old pod's removal is a cause too.
     if (loss?.pod.metadata.name === pod.metadata.name) causes.unshift({ kind: 'pod.removed', subject });
     const replacementText = loss === undefined ? '' : `, in place of ${loss.pod.metadata.name}`;
@@ -103,12 +103,12 @@ export class LostPods {
   }
 
   #takeLoss({ metadata }: KubeObject, pod: Pod): Loss | undefined {
-    const oldestMs = this.#context.world.clock.monotonicMs() - replacedWithinMs;
+    const windowStartMs = this.#context.world.clock.monotonicMs() - replacedWithinMs;
     const hasFixedName = controllerOf(pod)?.kind === 'StatefulSet';
     for (const [uid, loss] of this.#losses) {
-      if (loss.owner !== metadata.uid) continue;
-      const isSame = loss.pod.metadata.name === pod.metadata.name;
-      if (!isSame && (hasFixedName || loss.lostAtMs < oldestMs)) continue;
+      if (loss.ownerUid !== metadata.uid) continue;
+      const hasSameName = loss.pod.metadata.name === pod.metadata.name;
+      if (!hasSameName && (hasFixedName || loss.lostAtMs < windowStartMs)) continue;
       this.#losses.delete(uid);
       return loss;
     }
@@ -117,27 +117,27 @@ export class LostPods {
 
   #recordLoss(pod: Pod, predatesLeadership: boolean): void {
     const { uid = '', namespace = '', name, deletionTimestamp } = pod.metadata;
-    const owner = controllerOf(pod)?.uid;
+    const ownerUid = controllerOf(pod)?.uid;
     // A pod that succeeded needs no replacement. A pod that failed before this instance became the leader has
     // already been replaced.
     const needsNoReplacement = (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
-    if (owner === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
+    if (ownerUid === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
     const lostAtMs = this.#context.world.clock.monotonicMs();
-    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, lostAtMs, predatesLeadership });
-    const [oldest = ''] = this.#losses.keys();
-    if (this.#losses.size > lostMax) this.#losses.delete(oldest);
+    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, ownerUid, lostAtMs, predatesLeadership });
+    const [oldestUid = ''] = this.#losses.keys();
+    if (this.#losses.size > trackedLossesMax) this.#losses.delete(oldestUid);
   }
 
   #recordRemoval(pod: Pod, outcome: string): void {
     const subject = podSubject(pod);
     // Look for causes only within this pod's lifetime: older trace steps concern an earlier pod of that name.
     const withinMs = this.#context.world.clock.nowMs() - Date.parse(pod.metadata.creationTimestamp ?? '');
-    const kinds = ['pod.evicted', 'pod.deleted'] as const;
+    const causeKinds = ['pod.evicted', 'pod.deleted'] as const;
     this.#context.tracer?.recordStep({
       kind: 'pod.removed',
       subject,
       text: `sees that pod ${keyOf(pod)} ${outcome}`,
-      causes: kinds.map((kind) => ({ kind, subject, withinMs, otherwise: true })),
+      causes: causeKinds.map((kind) => ({ kind, subject, withinMs, otherwise: true })),
     });
   }
 }

@@ -6,10 +6,10 @@ import {
   type PodTemplateSpec,
   podKind,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceTerminating, mayHaveHappened } from '@kubelab/client';
+import { type CallContext, isNamespaceTerminating, writeMayHaveExecuted } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerReference } from '../owners.js';
-import { lostPodsOf } from './lost-pods.js';
+import { getLostPodTracker } from './lost-pods.js';
 
 /** Limit of creations and deletions per reconciliation of an owner. */
 export const burstMax = 500;
@@ -60,7 +60,7 @@ export async function createPod(
   try {
     const timeMs = context.tracer?.nowMs();
     const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
-    lostPodsOf(context).recordCreation(owner, createdPod, { timeMs, trace });
+    getLostPodTracker(context).recordCreation(owner, createdPod, { timeMs, trace });
     const message = `Created pod: ${createdPod.metadata.name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
     return undefined;
@@ -88,7 +88,7 @@ async function deletePod(
 ): Promise<ApiError | undefined> {
   const { namespace, name, uid } = pod.metadata;
   const { trace } = callContext;
-  lostPodsOf(context).unwanted(pod);
+  getLostPodTracker(context).unwanted(pod);
   try {
     await context.client.for<Pod>(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext);
     const message = `Deleted pod: ${name}`;
@@ -144,7 +144,7 @@ export async function slowStart<T>(
     attemptedCount += size;
     batchSizeMax = Math.min(2 * batchSizeMax, inFlightMax);
     if (firstFailure === undefined) continue;
-    const definiteFailures = failures.filter((failure) => !mayHaveHappened(failure)).length;
+    const definiteFailures = failures.filter((failure) => !writeMayHaveExecuted(failure)).length;
     for (let notCreatedCount = definiteFailures + totalCount - attemptedCount; notCreatedCount > 0; notCreatedCount -= 1) onNotCreated();
     return firstFailure;
   }

@@ -23,17 +23,17 @@ export function protect<T extends KubeObject>(
   { kind, finalizer, isInUse }: Protection<T>,
 ): Reconcile {
   const objects = context.informer<T>(kind);
-  const isDeleted = ({ metadata }: T) => metadata.deletionTimestamp !== undefined;
+  const isTerminating = ({ metadata }: T) => metadata.deletionTimestamp !== undefined;
   // True if a live object lacks the finalizer, or a terminating object still has it.
   const needsWork = (object: T) =>
-    isDeleted(object) === (object.metadata.finalizers ?? []).includes(finalizer);
+    isTerminating(object) === (object.metadata.finalizers ?? []).includes(finalizer);
   objects.addHandlers({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });
   return async (key, callContext) => {
     const object = objects.get(key);
     if (object === undefined || !needsWork(object)) return undefined;
-    if (isDeleted(object) && (await isInUse(object, callContext))) return undefined;
+    if (isTerminating(object) && (await isInUse(object, callContext))) return undefined;
     const { resourceVersion, finalizers: currentFinalizers = [] } = object.metadata;
-    const finalizers = isDeleted(object)
+    const finalizers = isTerminating(object)
       ? currentFinalizers.filter((entry) => entry !== finalizer)
       : [...currentFinalizers, finalizer];
     await ignoringNotFound(

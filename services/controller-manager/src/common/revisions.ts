@@ -43,7 +43,7 @@ export function hashOf(revision: ControllerRevision): string {
   return labels?.[revisionHashLabel] ?? labels?.[statefulSetHashLabel] ?? name;
 }
 
-export async function ownedRevisions(
+export async function claimRevisions(
   context: ControllerContext,
   owner: RevisionOwner,
   ownerKind: KindInfo,
@@ -57,8 +57,8 @@ export async function ownedRevisions(
     kind: controllerRevisionKind,
     candidates: revisionInformer.inNamespace(owner.metadata.namespace),
   };
-  const owned = await claimObjects<ControllerRevision>(context, claim, callContext);
-  return owned.sort((a, b) => a.revision - b.revision || (a.metadata.name < b.metadata.name ? -1 : 1));
+  const claimedRevisions = await claimObjects<ControllerRevision>(context, claim, callContext);
+  return claimedRevisions.sort((a, b) => a.revision - b.revision || (a.metadata.name < b.metadata.name ? -1 : 1));
 }
 
 export interface Revisions {
@@ -80,7 +80,7 @@ export async function syncRevisions(
   ownerKind: KindInfo,
   callContext: CallContext,
 ): Promise<Revisions> {
-  const existingRevisions = await ownedRevisions(context, owner, ownerKind, callContext);
+  const existingRevisions = await claimRevisions(context, owner, ownerKind, callContext);
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
   const data = revisionDataOf(owner);
   const highestNumber = existingRevisions.at(-1)?.revision ?? 0;
@@ -120,14 +120,14 @@ async function createRevision(
   const hash = stableHash(owner.spec?.template, collisionCount);
   const name = `${owner.metadata.name}-${hash}`;
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
-  const label = ownerKind === daemonSetKind ? revisionHashLabel : statefulSetHashLabel;
+  const hashLabel = ownerKind === daemonSetKind ? revisionHashLabel : statefulSetHashLabel;
   const newRevision: ControllerRevision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
     metadata: {
       name,
       ...(namespace === undefined ? {} : { namespace }),
-      labels: { ...owner.spec?.template.metadata?.labels, [label]: hash },
+      labels: { ...owner.spec?.template.metadata?.labels, [hashLabel]: hash },
       annotations: { ...owner.metadata.annotations },
       ownerReferences: [controllerReference(ownerKind, owner)],
     },

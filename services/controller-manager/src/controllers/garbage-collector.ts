@@ -14,7 +14,7 @@ import type { Controller, ControllerContext } from '../controller.js';
 import { findCustomKind, watchCustomKinds } from '../custom-kinds.js';
 
 const foreground = 'foregroundDeletion';
-const orphan = 'orphan';
+const orphanFinalizer = 'orphan';
 /** Events are left out: they have no owners or dependents, and there are many. */
 const collectedKinds = kinds.filter(({ kind }) => kind !== 'Event');
 
@@ -166,9 +166,9 @@ async function processFinalizers(
   callContext: CallContext,
 ): Promise<void> {
   const uid = object.metadata.uid ?? '';
-  if (finalizersOf(object).includes(orphan)) {
+  if (finalizersOf(object).includes(orphanFinalizer)) {
     for (const dependent of dependents) await dropOwners(context, dependent, [uid], callContext);
-    await removeFinalizer(context, { kind, object }, orphan, callContext);
+    await removeFinalizer(context, { kind, object }, orphanFinalizer, callContext);
   } else if (finalizersOf(object).includes(foreground)) {
     const blocksOwner = (dependent: GraphNode) =>
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
@@ -193,7 +193,7 @@ async function collectIfUnowned(
 ): Promise<void> {
   const owners = ownersOf(node.object);
   const states = new Map<string, OwnerState>();
-  for (const owner of owners) states.set(owner.uid, await ownerStateOf(context, graph, node, owner, callContext));
+  for (const owner of owners) states.set(owner.uid, await lookUpOwnerState(context, graph, node, owner, callContext));
   const has = (state: OwnerState) => [...states.values()].includes(state);
   if (owners.length === 0 || has('unknown')) return;
   if (has('solid')) {
@@ -202,23 +202,23 @@ async function collectIfUnowned(
     return;
   }
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
-  const isChain = has('waiting') && dependents.length > 0;
+  const propagatesForeground = has('waiting') && dependents.length > 0;
   const blocksAnyOwner = owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);
   // Objects that own each other would wait for each other forever, so clear blockOwnerDeletion. The patch
   // triggers another reconciliation.
-  if (isChain && blocksAnyOwner && dependents.some(({ object }) => waitsForDependents(object))) {
-    const nonBlocking = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
-    await patchOwners(context, node, nonBlocking, callContext);
-  } else await remove(context, node, isChain ? 'Foreground' : propagationPolicyOf(node.object), callContext);
+  if (propagatesForeground && blocksAnyOwner && dependents.some(({ object }) => waitsForDependents(object))) {
+    const nonBlockingOwners = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
+    await patchOwners(context, node, nonBlockingOwners, callContext);
+  } else await remove(context, node, propagatesForeground ? 'Foreground' : propagationPolicyOf(node.object), callContext);
 }
 
 /** Derives the deletion propagation policy from the finalizers that the object already has. */
 function propagationPolicyOf(object: KubeObject): string {
-  if (finalizersOf(object).includes(orphan)) return 'Orphan';
+  if (finalizersOf(object).includes(orphanFinalizer)) return 'Orphan';
   return finalizersOf(object).includes(foreground) ? 'Foreground' : 'Background';
 }
 
-async function ownerStateOf(
+async function lookUpOwnerState(
   context: ControllerContext,
   graph: OwnerGraph,
   { kind, object }: GraphNode,
@@ -226,11 +226,11 @@ async function ownerStateOf(
   callContext: CallContext,
 ): Promise<OwnerState> {
   const ownerNode = graph.node(owner.uid);
-  const ownerKind = ownerNode?.kind.kind === owner.kind ? ownerNode.kind : kindOf(context, owner);
+  const ownerKind = ownerNode?.kind.kind === owner.kind ? ownerNode.kind : resolveOwnerKind(context, owner);
   if (ownerKind === undefined) {
     const removed = graph.kindOfDeleted(owner.uid);
-    const isSame = removed?.kind === owner.kind && groupVersionOf(removed) === owner.apiVersion;
-    return isSame && (kind.namespaced || !removed.namespaced) ? 'absent' : 'unknown';
+    const isSameKind = removed?.kind === owner.kind && groupVersionOf(removed) === owner.apiVersion;
+    return isSameKind && (kind.namespaced || !removed.namespaced) ? 'absent' : 'unknown';
   }
   const { namespace = '' } = object.metadata;
   if (ownerKind.namespaced && ownerNode !== undefined && ownerNode.object.metadata.namespace !== namespace) {
@@ -254,7 +254,7 @@ async function ownerStateOf(
   return waitsForDependents(found) ? 'waiting' : 'solid';
 }
 
-function kindOf(context: ControllerContext, { apiVersion, kind }: OwnerReference): KindInfo | undefined {
+function resolveOwnerKind(context: ControllerContext, { apiVersion, kind }: OwnerReference): KindInfo | undefined {
   const [first = '', second] = apiVersion.split('/');
   const group = second === undefined ? '' : first;
   // Kubernetes also knows each kind by its name in lowercase.

@@ -131,7 +131,7 @@ async function recount(
     // any.
     const countableResources = Object.keys(hard).filter((resource) => counted.some((kind) => quotaAppliesToKind(resource, kind)));
     let used: Resources = {
-      ...limitedTo(quota.status?.used ?? {}, hard),
+      ...pickLimitedResources(quota.status?.used ?? {}, hard),
       ...Object.fromEntries(countableResources.map((resource) => [resource, '0'])),
     };
     const nowMs = context.world.clock.nowMs();
@@ -139,7 +139,7 @@ async function recount(
       const { items } = await context.client.for(kind).list({ namespace }, callContext);
       for (const item of items)
         if (matchesQuotaScopes(quota, kind, item))
-          used = addResources(used, limitedTo(quotaUsage(kind, item, nowMs), hard));
+          used = addResources(used, pickLimitedResources(quotaUsage(kind, item, nowMs), hard));
     }
     const status = { hard: { ...hard }, used: { ...used } };
     if (!deepEqual({ hard: {}, used: {}, ...quota.status }, status))
@@ -153,6 +153,6 @@ async function recount(
   return { requeueAfterMs: resyncMs };
 }
 
-function limitedTo(list: Resources, hard: Resources): Resources {
+function pickLimitedResources(list: Resources, hard: Resources): Resources {
   return Object.fromEntries(Object.entries(list).filter(([name]) => hard[name] !== undefined));
 }

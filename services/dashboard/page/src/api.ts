@@ -124,7 +124,7 @@ function urlOf(path: string, query: RequestOptions['query'] = {}): string {
  * Returns the JSON of a response with the type that the caller expects. The type is not checked, because
  * the apiserver follows its schema.
  */
-export async function json<T>(path: string, options: RequestOptions = {}): Promise<T> {
+export async function requestJson<T>(path: string, options: RequestOptions = {}): Promise<T> {
   const value: T = await (await request(path, options)).json();
   return value;
 }
@@ -135,7 +135,7 @@ export async function list<T extends KubeObject>(
   query: RequestOptions['query'] = {},
   signal?: AbortSignal,
 ): Promise<KubeList<T>> {
-  const rawList = await json<KubeList<T>>(path, { query, ...(signal === undefined ? {} : { signal }) });
+  const rawList = await requestJson<KubeList<T>>(path, { query, ...(signal === undefined ? {} : { signal }) });
   const type = { apiVersion: rawList.apiVersion, kind: rawList.kind.replace(/List$/, '') };
   return { ...rawList, items: rawList.items.map((item) => ({ ...type, ...item })) };
 }
@@ -158,7 +158,7 @@ export function patch<T extends KubeObject>(
     ...(type === 'apply' ? { fieldManager: 'kubelab-dashboard', force: true } : {}),
     ...options.query,
   };
-  return json(path, { ...options, method: 'PATCH', body, contentType: patchTypes[type], query });
+  return requestJson(path, { ...options, method: 'PATCH', body, contentType: patchTypes[type], query });
 }
 
 /**
@@ -168,7 +168,7 @@ const typedAheadMax = 1_000;
 
 export interface ExecHandlers {
   /** `stream` is 1 for stdout and 2 for stderr. */
-  readonly output: (data: Uint8Array, stream: 1 | 2) => void;
+  readonly onOutput: (data: Uint8Array, stream: 1 | 2) => void;
   /** Called when the command or the connection has ended. `code` is null if it is unknown. */
   readonly onClose: (message: string, code: number | null) => void;
 }
@@ -218,7 +218,7 @@ export function exec(
     // terminal resize.
     const channel = bytes[0];
     const payload = bytes.subarray(1);
-    if (channel === 1 || channel === 2) handlers.output(payload, channel);
+    if (channel === 1 || channel === 2) handlers.onOutput(payload, channel);
     else if (channel === 3) exitStatus = parseExitStatus(new TextDecoder().decode(payload));
   });
   socket.addEventListener('close', ({ reason }) => {
@@ -252,7 +252,7 @@ function parseExitStatus(text: string): { message: string; code: number | null }
  * pod: 'default/web' }). Throws ApiError.
  */
 export async function callComponent<T>(component: string, method: string, head: object = {}): Promise<T> {
-  const { answer } = await json<{ answer: T }>('/dashboard/call', {
+  const { answer } = await requestJson<{ answer: T }>('/dashboard/call', {
     method: 'POST',
     body: { component, method, head },
   });

@@ -1,9 +1,9 @@
 import { computed, useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import './styles/frame.css';
-import { type Lazy, LazyView, preloadView } from './lazy.js';
+import { type LazyModule, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
-import { guidePath, hasOnlyCustomMaterial, isAtGuide } from './learn/open-guide.js';
+import { guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-guide.js';
 import { components, socketState, startLive } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
 import { tab } from './tab/tab.js';
@@ -20,9 +20,9 @@ import { Notice } from './ui/notice.js';
 import type { MenuEntry, View } from './view.js';
 import { menu, viewOf } from './views.js';
 
-const lazyGuide: Lazy = { title: 'The guide', load: () => import('./learn/guide.js') };
-const startup: Lazy = { title: 'The cluster', load: () => import('./workbench/startup.js') };
-const workbench: Lazy = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
+const lazyGuide: LazyModule = { title: 'The guide', load: () => import('./learn/guide.js') };
+const startup: LazyModule = { title: 'The cluster', load: () => import('./workbench/startup.js') };
+const workbench: LazyModule = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
 
 /**
  * True while the in-browser cluster is starting or replaying, or after it has failed. Guides remain readable.
@@ -45,14 +45,14 @@ export function App() {
   if (session.value === undefined && tab.value === undefined) return <div class="loading" aria-busy="true" />;
   if (session.value === null) return <SignIn />;
   const guideView = guidePath.value === undefined ? undefined : viewOf(guidePath.value);
-  const isGuided = guideView !== undefined && unavailableNotice(guideView) === undefined;
+  const showsGuide = guideView !== undefined && unavailableNotice(guideView) === undefined;
   return (
-    <div class={`frame ${isGuided ? 'frame-guided' : ''}`}>
+    <div class={`frame ${showsGuide ? 'frame-guided' : ''}`}>
       <button type="button" class="skip button" onClick={() => document.getElementById('main')?.focus()}>
         Skip to the content
       </button>
       <Navigation />
-      {isGuided ? (
+      {showsGuide ? (
         <aside class="guide" aria-label="Guide">
           <LazyView view={lazyGuide} />
         </aside>
@@ -206,7 +206,7 @@ function Content() {
  */
 function ViewTabs({ current }: { readonly current: View | undefined }) {
   const entry = currentMenuEntry.value;
-  if (entry === undefined || entry.views.length === 1 || isAtGuide.value) return null;
+  if (entry === undefined || entry.views.length === 1 || isGuideRoute.value) return null;
   return (
     <nav class="view-tabs" aria-label={entry.title}>
       {entry.views.filter(isViewEnabled).map((view) => (
@@ -220,7 +220,7 @@ function ViewTabs({ current }: { readonly current: View | undefined }) {
 
 function isViewEnabled(view: View): boolean {
   if (hasOnlyCustomMaterial && ['/start', '/course'].includes(view.path)) return false;
-  return view.isOnlyInTab !== true || tab.value !== undefined;
+  return view.needsBrowserCluster !== true || tab.value !== undefined;
 }
 
 function NotFound() {
@@ -234,10 +234,10 @@ function NotFound() {
 /** Returns a notice if the view is unavailable to this user or in this cluster. */
 function unavailableNotice(view: View) {
   if (!isViewEnabled(view)) return <NotFound />;
-  if (view.needs !== undefined && session.value?.isTestCluster === true)
+  if (view.requiredService !== undefined && session.value?.isTestCluster === true)
     return (
       <Notice title={`${view.title}: not available in a test cluster`}>
-        This view needs {view.needs}. Start a cluster with <code>kubelab up</code> to use it.{' '}
+        This view needs {view.requiredService}. Start a cluster with <code>kubelab up</code> to use it.{' '}
         <a href="#/objects">Go to the objects</a>
       </Notice>
     );

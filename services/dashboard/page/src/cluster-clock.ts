@@ -20,22 +20,22 @@ const animationSpeedRange = { min: 0.2, max: 2 };
  * The value of each clock at the last `setClusterClock` call. Current times are extrapolated from these
  * values.
  */
-let latest = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, frameMs: 0 };
+let lastSync = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, frameMs: 0 };
 
 export const clockSpeed = signal(1);
 
 export function setClusterClock({ nowMs, speed }: ClockReading): void {
-  latest = { nowMs, browserMs: Date.now(), animationMs: animationNowMs(), frameMs: performance.now() };
+  lastSync = { nowMs, browserMs: Date.now(), animationMs: animationNowMs(), frameMs: performance.now() };
   clockSpeed.value = speed;
 }
 
 export function clusterNowMs(): number {
-  return Math.round(latest.nowMs + (Date.now() - latest.browserMs) * clockSpeed.peek());
+  return Math.round(lastSync.nowMs + (Date.now() - lastSync.browserMs) * clockSpeed.peek());
 }
 
 /** A time for animations. It slows down and stops with the cluster's clock, but never jumps. */
 export function animationNowMs(): number {
   const speed = clockSpeed.peek();
   const pace = speed === 0 ? 0 : Math.min(animationSpeedRange.max, Math.max(animationSpeedRange.min, speed));
-  return latest.animationMs + (performance.now() - latest.frameMs) * pace;
+  return lastSync.animationMs + (performance.now() - lastSync.frameMs) * pace;
 }

@@ -6,38 +6,38 @@ import { Notice } from './ui/notice.js';
 import type { View } from './view.js';
 
 /** A view, or another part of the dashboard that is loaded on first use. */
-export type Lazy = Pick<View, 'title' | 'load'>;
+export type LazyModule = Pick<View, 'title' | 'load'>;
 
-const loaded = new Map<Lazy, ComponentType>();
+const loadedComponents = new Map<LazyModule, ComponentType>();
 /**
  * Caches each import promise. A repeated import would neither wait for the view's stylesheet nor fail if it
  * is missing.
  */
-const loading = new Map<Lazy, ReturnType<Lazy['load']>>();
+const importPromises = new Map<LazyModule, ReturnType<LazyModule['load']>>();
 
-function load(view: Lazy): ReturnType<Lazy['load']> {
-  const result = loading.get(view) ?? view.load();
-  loading.set(view, result);
+function importOnce(view: LazyModule): ReturnType<LazyModule['load']> {
+  const result = importPromises.get(view) ?? view.load();
+  importPromises.set(view, result);
   return result;
 }
 
 /** Starts loading a view that will be shown soon. LazyView reports errors. */
-export function preloadView(view: Lazy | undefined): void {
-  if (view !== undefined) load(view).catch(() => undefined);
+export function preloadView(view: LazyModule | undefined): void {
+  if (view !== undefined) importOnce(view).catch(() => undefined);
 }
 
 /** Shows a view, which is loaded on first use. */
-export function LazyView({ view }: { readonly view: Lazy }) {
-  const currentComponent = useSignal(loaded.get(view));
+export function LazyView({ view }: { readonly view: LazyModule }) {
+  const currentComponent = useSignal(loadedComponents.get(view));
   const errorMessage = useSignal('');
   useEffect(() => {
     let isCancelled = false;
-    currentComponent.value = loaded.get(view);
+    currentComponent.value = loadedComponents.get(view);
     errorMessage.value = '';
     if (currentComponent.value !== undefined) return;
-    load(view).then(
+    importOnce(view).then(
       ({ default: component }) => {
-        loaded.set(view, component);
+        loadedComponents.set(view, component);
         if (!isCancelled) currentComponent.value = component;
       },
       (failure: unknown) => {
@@ -54,6 +54,6 @@ export function LazyView({ view }: { readonly view: Lazy }) {
         {errorMessage.value}. Reload the page to try again.
       </Notice>
     );
-  const Component = loaded.get(view) ?? currentComponent.value;
+  const Component = loadedComponents.get(view) ?? currentComponent.value;
   return Component === undefined ? <div class="loading" aria-busy="true" /> : <Component />;
 }

@@ -1,4 +1,4 @@
-import { json } from './api.js';
+import { requestJson } from './api.js';
 
 /**
  * Calls `history.METHOD` of the history service (packages/history), which stores logs, traces and object
@@ -9,7 +9,7 @@ export function queryHistory<Result>(
   body: object = {},
   signal?: AbortSignal,
 ): Promise<Result> {
-  return json(`/dashboard/past/${method}`, {
+  return requestJson(`/dashboard/past/${method}`, {
     method: 'POST',
     body,
     ...(signal === undefined ? {} : { signal }),

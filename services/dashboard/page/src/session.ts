@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import { ApiError, json } from './api.js';
+import { ApiError, requestJson } from './api.js';
 import { authorizationHeader, clearSession, storeSession } from './credentials.js';
 
 export interface Session {
@@ -22,7 +22,7 @@ export async function loadSession(): Promise<void> {
   try {
     linkError = await signInByLink();
     sentAuthorization = authorizationHeader();
-    session.value = await json<Session>('/dashboard/session');
+    session.value = await requestJson<Session>('/dashboard/session');
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
     const isUnauthenticated = error instanceof ApiError && error.code === 401;
@@ -41,7 +41,7 @@ async function signInByLink(): Promise<string> {
   const token = new URLSearchParams(location.search).get('token');
   let errorMessage = '';
   try {
-    const login = await json<{ session: string }>('/dashboard/login', { method: 'POST', body: { token } });
+    const login = await requestJson<{ session: string }>('/dashboard/login', { method: 'POST', body: { token } });
     storeSession(login.session);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

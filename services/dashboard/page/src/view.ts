@@ -20,8 +20,8 @@ export interface View {
   /**
    * Set if the view is unavailable in a test cluster. Names what is missing, such as "the history service".
    */
-  readonly needs?: string;
+  readonly requiredService?: string;
   readonly isForOperators?: boolean;
-  readonly isOnlyInTab?: boolean;
+  readonly needsBrowserCluster?: boolean;
   readonly load: () => Promise<{ readonly default: ComponentType }>;
 }

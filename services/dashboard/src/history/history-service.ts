@@ -27,7 +27,7 @@ export interface HistorySources {
 export async function handleHistory(sources: HistorySources, path: string, body: unknown): Promise<unknown> {
   const fields = isObject(body) ? body : {};
   if (path === 'changes') return listChanges(sources, fields);
-  if (path === 'object') return objectAt(sources, fields);
+  if (path === 'object') return readObjectAt(sources, fields);
   return path === 'between' ? differencesBetween(sources, fields) : undefined;
 }
 
@@ -76,7 +76,7 @@ async function differencesBetween({ store, query }: HistorySources, fields: Json
  * Returns an object at a revision. Queries etcd first, because etcd also has the states that were written
  * before the history began.
  */
-async function objectAt({ world, store, query }: HistorySources, fields: JsonObject) {
+async function readObjectAt({ world, store, query }: HistorySources, fields: JsonObject) {
   const { revision } = fields;
   const location = parseObjectRef(fields);
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)

@@ -31,11 +31,11 @@ export async function handleLastKnown(
   path: string,
   body: unknown,
 ): Promise<unknown> {
-  if (path === 'table') return lastKnownTable(queryHistory, propertiesOf(body));
-  return path === 'kinds' ? { kinds: await lastKnownKinds(queryHistory) } : undefined;
+  if (path === 'table') return buildLastKnownTable(queryHistory, propertiesOf(body));
+  return path === 'kinds' ? { kinds: await listLastKnownKinds(queryHistory) } : undefined;
 }
 
-async function lastKnownTable(
+async function buildLastKnownTable(
   queryHistory: HistorySources['query'],
   request: Readonly<Record<string, unknown>>,
 ) {
@@ -84,7 +84,7 @@ function selectorsOf({ labelSelector, fieldSelector }: Readonly<Record<string, u
   }
 }
 
-async function lastKnownKinds(queryHistory: HistorySources['query']): Promise<Kind[]> {
+async function listLastKnownKinds(queryHistory: HistorySources['query']): Promise<Kind[]> {
   const { group, resource } = crdKind;
   const { items } = (await queryHistory('objects', {
     group,

@@ -59,12 +59,12 @@ async function revisionsOf(
 }
 
 function diffRevisions(before: ObjectRevisions, after: ObjectRevisions): Difference[] {
-  const out: Difference[] = [];
+  const result: Difference[] = [];
   for (const [key, { location, modRevision }] of after) {
     const previousEntry = before.get(key);
-    if (previousEntry === undefined) out.push({ ...location, type: 'created' });
-    else if (previousEntry.modRevision !== modRevision) out.push({ ...location, type: 'updated' });
+    if (previousEntry === undefined) result.push({ ...location, type: 'created' });
+    else if (previousEntry.modRevision !== modRevision) result.push({ ...location, type: 'updated' });
   }
-  for (const [key, { location }] of before) if (!after.has(key)) out.push({ ...location, type: 'deleted' });
-  return out;
+  for (const [key, { location }] of before) if (!after.has(key)) result.push({ ...location, type: 'deleted' });
+  return result;
 }

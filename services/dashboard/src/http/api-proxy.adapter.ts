@@ -3,7 +3,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Logger } from '@kubelab/telemetry';
-import { currentValueOf, type MayChange } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive } from '@kubelab/wire';
 import type { Address, Identity, TlsMaterial } from '@kubelab/world';
 import { dataHeaders } from './guard.js';
 import { impersonationHeaders } from './impersonation.js';
@@ -50,7 +50,7 @@ const droppedResponseHeaders: ReadonlySet<string> = new Set([
 ]);
 
 export interface ApiProxyOptions {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly tls: TlsMaterial;
   readonly log: Logger;
 }
@@ -69,7 +69,7 @@ export interface ApiProxy {
    * Closes all connections to an apiserver that no longer responds. They would otherwise stay open
    * without data. The clients then use another apiserver.
    */
-  leave(address: Address): void;
+  disconnectFrom(address: Address): void;
   close(): void;
 }
 
@@ -128,9 +128,9 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
       }
       const address = proxy.preferred;
       if (address === undefined) socket.destroy();
-      else proxy.join(request, socket, head, { ...withAccept(path), visitor, address, attempt: 0 });
+      else proxy.forwardUpgrade(request, socket, head, { ...withAccept(path), visitor, address, attempt: 0 });
     },
-    leave: (address) => proxy.leave(address),
+    disconnectFrom: (address) => proxy.disconnectFrom(address),
     close: () => proxy.close(),
   };
 }
@@ -163,7 +163,7 @@ class UpstreamPool {
     return currentValueOf(this.#options.apiservers);
   }
 
-  leave(address: Address): void {
+  disconnectFrom(address: Address): void {
     if (isSameAddress(address, this.preferred)) this.#lastResponsive = this.#nextAddress(address);
     for (const [socket, to] of this.#sockets) if (isSameAddress(address, to)) socket.destroy();
   }
@@ -172,10 +172,10 @@ class UpstreamPool {
     const { log } = this.#options;
     const upstream = this.#createRequest(request, target);
     const dial = watchDial(upstream);
-    const limit = isStream(target.path) || request.method !== 'GET' ? undefined : startReadTimeout(upstream);
-    upstream.on('close', () => clearTimeout(limit));
+    const readTimer = isStream(target.path) || request.method !== 'GET' ? undefined : startReadTimeout(upstream);
+    upstream.on('close', () => clearTimeout(readTimer));
     upstream.on('response', (reply) => {
-      clearTimeout(limit);
+      clearTimeout(readTimer);
       this.#lastResponsive = target.address;
       response.writeHead(reply.statusCode ?? 502, { ...responseHeadersOf(reply), ...dataHeaders });
       response.flushHeaders();
@@ -202,7 +202,7 @@ class UpstreamPool {
   }
 
   /** Forwards an upgrade request, then pipes the two sockets together. */
-  join(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
+  forwardUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
     const upstream = this.#createRequest(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);
     upstream.on('upgrade', (response, upstreamSocket, upstreamHead) => {
@@ -222,7 +222,7 @@ class UpstreamPool {
     });
     upstream.on('error', () => {
       if (target.attempt + 1 < this.#apiservers.length && !socket.destroyed)
-        this.join(request, socket, head, this.#nextAttempt(target));
+        this.forwardUpgrade(request, socket, head, this.#nextAttempt(target));
       else socket.destroy();
     });
     upstream.end();

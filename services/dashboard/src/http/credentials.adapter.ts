@@ -13,10 +13,10 @@ const bearerProtocolPrefix = 'base64url.bearer.authorization.k8s.io.';
  */
 export function takeBearer({ headers }: CredentialRequest): string | undefined {
   const [, token] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
-  const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
-  const tokenProtocol = offered.find((protocol) => protocol.startsWith(bearerProtocolPrefix));
+  const offeredProtocols = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
+  const tokenProtocol = offeredProtocols.find((protocol) => protocol.startsWith(bearerProtocolPrefix));
   if (tokenProtocol === undefined) return token;
-  const otherProtocols = offered.filter((protocol) => protocol !== tokenProtocol);
+  const otherProtocols = offeredProtocols.filter((protocol) => protocol !== tokenProtocol);
   if (otherProtocols.length === 0) delete headers['sec-websocket-protocol'];
   else headers['sec-websocket-protocol'] = otherProtocols.join(', ');
   return token ?? Buffer.from(tokenProtocol.slice(bearerProtocolPrefix.length), 'base64url').toString();

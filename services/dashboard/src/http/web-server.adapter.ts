@@ -30,7 +30,7 @@ const connectionsMax = 500;
 const headersTimeoutMs = 10_000;
 const bodyBytesMax = 1 << 20;
 const apiPathPattern = /^\/(apis?|openapi|version|readyz|livez|healthz|metrics)(\/|\?|$)/;
-const notBuilt = 'The dashboard is not built: run `npm run build` and restart dashboard-0.\n';
+const notBuiltMessage = 'The dashboard is not built: run `npm run build` and restart dashboard-0.\n';
 
 /** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
 export interface DashboardService {
@@ -220,7 +220,7 @@ const usedLinkMessage =
  * (`signIn`) and stores it.
  */
 function serveSignInPage(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, url: URL) {
-  if (!options.sessions.isOpen(url.searchParams.get('token') ?? ''))
+  if (!options.sessions.isTokenValid(url.searchParams.get('token') ?? ''))
     return sendText(response, 403, `${usedLinkMessage}\n`);
   return serveAsset(options, request, response, '/');
 }
@@ -278,7 +278,7 @@ function serveAsset(
   const asset = options.assets.get(path === '/' ? '/index.html' : path);
   if (asset === undefined) {
     const isBuilt = options.assets.size > 0;
-    return sendText(response, isBuilt ? 404 : 503, isBuilt ? `there is no ${path}\n` : notBuilt);
+    return sendText(response, isBuilt ? 404 : 503, isBuilt ? `there is no ${path}\n` : notBuiltMessage);
   }
   const headers = {
     ...pageHeaders,

@@ -23,26 +23,26 @@ export class ApiMonitor {
 
   health(): ApiHealth {
     const states = this.#getStates();
-    const instances = (kind: string) => states.filter(({ component }) => component === kind);
+    const instancesOf = (kind: string) => states.filter(({ component }) => component === kind);
     // A kind without instances does not count as failed: a test cluster has no etcd members, and etcd can be
     // external.
     const failedKinds = ['apiserver', 'etcd-raft'].filter(
-      (kind) => instances(kind).length > 0 && !instances(kind).some(({ ready }) => ready),
+      (kind) => instancesOf(kind).length > 0 && !instancesOf(kind).some(({ ready }) => ready),
     );
     if (failedKinds.length === 0) return { state: 'current' };
     const asOfMs = Math.min(...failedKinds.map((kind) => this.#readyMs.get(kind) ?? 0)) || undefined;
-    return { state: instances('apiserver').some(isResponding) ? 'cached' : 'unreachable', asOfMs };
+    return { state: instancesOf('apiserver').some(isResponding) ? 'cached' : 'unreachable', asOfMs };
   }
 
   /**
    * Pushes each change of the API's health to a browser. Uses a WebSocket, because requests that wait for the
    * API can occupy all of a browser's connections.
    */
-  join(): SocketHandler {
+  createSocketHandler(): SocketHandler {
     let timer: { cancel(): void } | undefined;
     let sent = '';
     return {
-      opened: (send) => {
+      onOpen: (send) => {
         const sendIfChanged = () => {
           const health = this.health();
           if (health.state !== sent && send(JSON.stringify(health))) sent = health.state;
@@ -50,7 +50,7 @@ export class ApiMonitor {
         timer = this.#world.timers.setInterval(sendIfChanged, checkIntervalMs);
         sendIfChanged();
       },
-      message: () => undefined,
+      onMessage: () => undefined,
       onClose: () => timer?.cancel(),
     };
   }

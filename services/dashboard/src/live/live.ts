@@ -19,9 +19,9 @@ export interface LiveData {
   /** Call on any user request. Keeps the status polls at their fast rate. */
   used(): void;
   /** Returns the handler of the WebSocket on which a browser receives all live data. */
-  join(): SocketHandler;
+  createLiveHandler(): SocketHandler;
   /** Returns the handler of the WebSocket that tells any signed-in user whether the API works. */
-  joinApiHealth(): SocketHandler;
+  createHealthHandler(): SocketHandler;
   /**
    * Forwards a component's RPC stream to a browser, one message per frame. The browser's first frame contains
    * the request parameters.
@@ -31,11 +31,11 @@ export interface LiveData {
   stop(): void;
 }
 
-/** `leave` is called with a component that should get no more API requests. */
+/** `disconnectFrom` is called with a component that should get no more API requests. */
 export function createLiveData(
   context: WireContext,
   clients: ComponentClients,
-  leave: (name: string) => void,
+  disconnectFrom: (name: string) => void,
 ): LiveData {
   const feed = new MessageFeed(context, clients);
   const viewers = new Viewers(context, clients, feed, () => polls.states());
@@ -46,16 +46,16 @@ export function createLiveData(
       apiMonitor.responded(state);
       // An apiserver that is cut off from etcd would keep its watches open without sending events.
       const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
-      if (hasLostEtcd && apiMonitor.health().state === 'current') leave(state.name);
+      if (hasLostEtcd && apiMonitor.health().state === 'current') disconnectFrom(state.name);
     },
-    silent: leave,
+    silent: disconnectFrom,
   });
   return {
     states: () => polls.states(),
     freshStates: () => polls.freshStates(),
     used: () => polls.used(),
-    join: () => viewers.join(),
-    joinApiHealth: () => apiMonitor.join(),
+    createLiveHandler: () => viewers.createSocketHandler(),
+    createHealthHandler: () => apiMonitor.createSocketHandler(),
     relay: (component, method, visitor) => relay(clients, component, method, visitor),
     openMessage: (messageRef) => feed.getDetails(messageRef),
     stop: () => {

@@ -8,7 +8,7 @@ import { Traffic } from './traffic.js';
 
 const reconnectMs = 500;
 /** Messages older than this are archived, but do not count as current traffic. */
-const liveMs = 2_000;
+const liveWindowMs = 2_000;
 /**
  * Limit of buffered messages in each list of the `MessageArchive`, which has several lists for each direction
  * of a link.
@@ -114,10 +114,10 @@ export class MessageFeed {
         record.direction === 'send' ? record.from === name : !this.#clients.names.includes(record.from);
       if (!isCounted || record.kind.startsWith('debug.')) continue;
       for (const message of this.connections.add(record)) {
-        const listed = this.archive.add(message);
-        if (message.timeMs < nowMs - liveMs) continue;
+        const archivedMessage = this.archive.add(message);
+        if (message.timeMs < nowMs - liveWindowMs) continue;
         this.traffic.add(message);
-        this.#listener(listed);
+        this.#listener(archivedMessage);
       }
     }
   }

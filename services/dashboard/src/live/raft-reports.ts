@@ -26,7 +26,7 @@ export class RaftReports {
   readonly #world: World;
   readonly #clients: ComponentClients;
   readonly #onReport: (report: RaftReport) => void;
-  readonly #latest = new Map<string, Status>();
+  readonly #latestStatuses = new Map<string, Status>();
   readonly #sent = new Map<string, string>();
   /** A slow member gets no further requests until it has responded. */
   readonly #pending = new Set<string>();
@@ -41,7 +41,7 @@ export class RaftReports {
   /** Makes the next report include every member, for a newly connected browser. */
   repeatAll(): void {
     this.#sent.clear();
-    this.#latest.clear();
+    this.#latestStatuses.clear();
   }
 
   async poll(states: readonly ComponentState[]): Promise<void> {
@@ -54,12 +54,12 @@ export class RaftReports {
     const disconnectedNames = configuredMembers
       .map(({ name }) => name)
       .filter((name) => !respondingNames.includes(name) || this.#clients.client(name)?.connected === false);
-    for (const name of this.#latest.keys())
-      if (disconnectedNames.includes(name) || !respondingNames.includes(name)) this.#latest.delete(name);
-    await this.#query(this.#outdatedLeaders());
-    this.#skippedRounds = this.#outdatedLeaders().length === 0 ? 0 : this.#skippedRounds + 1;
+    for (const name of this.#latestStatuses.keys())
+      if (disconnectedNames.includes(name) || !respondingNames.includes(name)) this.#latestStatuses.delete(name);
+    await this.#query(this.#leadersWithStaleStatus());
+    this.#skippedRounds = this.#leadersWithStaleStatus().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;
-    const members = [...this.#latest]
+    const members = [...this.#latestStatuses]
       .filter(([name, status]) => this.#updateSent(name, JSON.stringify(status)))
       .map(([, status]) => status);
     const gone = disconnectedNames.filter((name) => this.#updateSent(name, ''));
@@ -76,8 +76,8 @@ export class RaftReports {
    * Returns the leaders whose last index is below a follower's commit index in the same term. Raft never
    * allows that state, so the leader's status was sampled before the follower's.
    */
-  #outdatedLeaders(): string[] {
-    const statuses = [...this.#latest.values()];
+  #leadersWithStaleStatus(): string[] {
+    const statuses = [...this.#latestStatuses.values()];
     const isBehind = ({ term, lastIndex }: Status) =>
       statuses.some((other) => other.term === term && Number(other.commitIndex) > Number(lastIndex));
     return statuses
@@ -100,6 +100,6 @@ export class RaftReports {
     this.#pending.add(name);
     const { values } = await this.#clients.query([name], 'debug.raft', {});
     this.#pending.delete(name);
-    for (const { value } of values) if (isRecord(value)) this.#latest.set(name, value);
+    for (const { value } of values) if (isRecord(value)) this.#latestStatuses.set(name, value);
   }
 }

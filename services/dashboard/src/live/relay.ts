@@ -35,11 +35,11 @@ export function relay(
     close('over');
   };
   return {
-    opened: (sendFrame, closeSocket) => {
+    onOpen: (sendFrame, closeSocket) => {
       send = sendFrame;
       close = closeSocket;
     },
-    message: (head) => {
+    onMessage: (head) => {
       if (hasStarted) return;
       hasStarted = true;
       // Overwrite the request's `as` field with the authenticated user, because chaos-0 authorizes scenarios

@@ -9,8 +9,8 @@ const bufferedBytesMax = 4 << 20;
 
 /** The server's side of a browser's WebSocket. Frames are JSON texts. */
 export interface SocketHandler {
-  opened(send: (frame: string) => boolean, close: (reason: string) => void): void;
-  message(value: unknown): void;
+  onOpen(send: (frame: string) => boolean, close: (reason: string) => void): void;
+  onMessage(value: unknown): void;
   onClose(): void;
 }
 
@@ -29,14 +29,14 @@ export function serveSocket(
       const value = tryParseJson(String(data));
       try {
         if (value === undefined) ws.close(1007, 'the message must be JSON');
-        else handler.message(value);
+        else handler.onMessage(value);
       } catch {
         ws.close(1007, 'this message is not valid here');
       }
     });
     ws.on('error', () => ws.terminate());
     ws.on('close', () => handler.onClose());
-    handler.opened(
+    handler.onOpen(
       (frame) => {
         if (ws.readyState !== ws.OPEN || ws.bufferedAmount > bufferedBytesMax) return false;
         ws.send(frame);

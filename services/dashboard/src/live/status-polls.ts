@@ -97,14 +97,14 @@ export function pollStatus(
       return listener.responded?.(stateOf(name), previousState);
     }
     if (isStarting(name)) return;
-    const lastMs = respondedAtMs.get(name) ?? requestedAtMs;
+    const lastResponseAtMs = respondedAtMs.get(name) ?? requestedAtMs;
     // Ignore this failure if a later request, on a new connection, has already succeeded.
-    if (lastMs > requestedAtMs && isResponding(stateOf(name))) return;
+    if (lastResponseAtMs > requestedAtMs && isResponding(stateOf(name))) return;
     const polls = (missedPolls.get(name) ?? 0) + 1;
     missedPolls.set(name, polls);
     const isDown = missing[0]?.reason === 'down';
     // A busy component can miss one poll. A paused component misses the next as well.
-    if (isDown || polls > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastMs));
+    if (isDown || polls > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
     if (polls === unresponsiveAfterPolls) listener.silent(name);
   };
   const stopListening = clients.onConnection((name, change) => {
@@ -188,7 +188,7 @@ function stateFromResponse(
   nowMs: number,
 ): ComponentState {
   const { name, restarts } = previousState;
-  const uptimeMs = numberOf(status.uptimeMs);
+  const uptimeMs = numberOrNull(status.uptimeMs);
   const restarted = uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
   const isNewProcess = restarted || previousState.uptimeMs === null;
   const ready = status.ready === true;
@@ -200,8 +200,8 @@ function stateFromResponse(
     role: textOf(status.role),
     ...(typeof status.program === 'string' ? { program: status.program } : {}),
     ready,
-    memoryBytes: numberOf(status.memoryBytes),
-    pid: numberOf(status.pid),
+    memoryBytes: numberOrNull(status.memoryBytes),
+    pid: numberOrNull(status.pid),
     uptimeMs,
     restarts: restarts + (restarted ? 1 : 0),
   };
@@ -232,6 +232,6 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-function numberOf(value: unknown): number | null {
+function numberOrNull(value: unknown): number | null {
   return typeof value === 'number' ? value : null;
 }

@@ -1,5 +1,5 @@
 import type { SpanList } from '@kubelab/history/changes';
-import { joinTrace, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
+import { buildTraceTree, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
@@ -32,13 +32,13 @@ export async function collectTrace(
     throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
   const recorded = await recordedSpans(clients, traceId, visitor);
   if (recorded !== undefined && recorded.spans.length > 0)
-    return { ...recorded, ...joinTrace(recorded.spans), silent: [] };
+    return { ...recorded, ...buildTraceTree(recorded.spans), silent: [] };
   const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', { traceId });
   const silent = missingComponents.map(({ name }) => name);
   const componentSpans = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
   const byId = new Map(componentSpans.map((span) => [span.spanId, span]));
   const spans = [...byId.values()].sort((a, b) => a.startMs - b.startMs);
-  return { spans, ...joinTrace(spans), silent, isCut: false };
+  return { spans, ...buildTraceTree(spans), silent, isCut: false };
 }
 
 async function recordedSpans(

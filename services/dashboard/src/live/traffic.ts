@@ -20,7 +20,7 @@ export class Traffic {
   add(record: MessageRecord): void {
     const edge = this.#edgeNumber(record.from, record.to);
     if (edge === undefined) return;
-    const kind = this.#kind(shortKind(record.kind));
+    const kind = this.#kindNumber(shortKind(record.kind));
     const slot = edge * kindsMax + kind;
     const count = this.#counts.get(slot) ?? { messages: 0, bytes: 0 };
     count.messages += 1;
@@ -55,10 +55,10 @@ export class Traffic {
     return this.#edges.push([from, to]) - 1;
   }
 
-  #kind(name: string): number {
+  #kindNumber(name: string): number {
     const existingNumber = this.#kindNumbers.get(name);
     if (existingNumber !== undefined) return existingNumber;
-    if (this.#kinds.length >= kindsMax - 1 && name !== otherKind) return this.#kind(otherKind);
+    if (this.#kinds.length >= kindsMax - 1 && name !== otherKind) return this.#kindNumber(otherKind);
     this.#kindNumbers.set(name, this.#kinds.length);
     return this.#kinds.push(name) - 1;
   }

@@ -26,7 +26,7 @@ interface Viewer {
   /**
    * Whether the browser has the complete tables that map the numbers in traffic frames to edges and kinds.
    */
-  knowsNames: boolean;
+  hasNameTables: boolean;
   /** The link whose messages the browser shows, in both directions. */
   edge: readonly [string, string] | undefined;
   messages: MessageRecord[];
@@ -46,7 +46,7 @@ export class Viewers {
   readonly #viewers = new Set<Viewer>();
   readonly #raft: RaftReports;
   #timers: { cancel(): void }[] = [];
-  #linger: { cancel(): void } | undefined;
+  #lingerTimer: { cancel(): void } | undefined;
 
   constructor(
     context: WireContext,
@@ -60,13 +60,13 @@ export class Viewers {
     this.#getStates = states;
   }
 
-  join(): SocketHandler {
+  createSocketHandler(): SocketHandler {
     let viewer: Viewer | undefined;
     return {
-      opened: (send, close) => {
+      onOpen: (send, close) => {
         if (this.#viewers.size >= viewersMax)
           return close(`the limit of ${viewersMax} open dashboards is reached`);
-        viewer = { send, knowsNames: false, edge: undefined, messages: [], wantsContents: false };
+        viewer = { send, hasNameTables: false, edge: undefined, messages: [], wantsContents: false };
         this.#startStreams();
         send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }));
         const connections = this.#feed.connections.recent.all();
@@ -74,14 +74,14 @@ export class Viewers {
         this.#viewers.add(viewer);
         this.#raft.repeatAll();
       },
-      message: (value) => {
+      onMessage: (value) => {
         if (viewer !== undefined) this.#handleRequest(viewer, value);
       },
       onClose: () => {
         if (viewer !== undefined) this.#viewers.delete(viewer);
         if (this.#viewers.size > 0) return this.#updateCapture();
-        this.#linger?.cancel();
-        this.#linger = this.#context.world.timers.setTimeout(() => this.#stopStreams(), lingerMs);
+        this.#lingerTimer?.cancel();
+        this.#lingerTimer = this.#context.world.timers.setTimeout(() => this.#stopStreams(), lingerMs);
       },
     };
   }
@@ -91,7 +91,7 @@ export class Viewers {
   }
 
   stop(): void {
-    this.#linger?.cancel();
+    this.#lingerTimer?.cancel();
     this.#stopStreams();
   }
 
@@ -123,8 +123,8 @@ export class Viewers {
   }
 
   #startStreams(): void {
-    this.#linger?.cancel();
-    this.#linger = undefined;
+    this.#lingerTimer?.cancel();
+    this.#lingerTimer = undefined;
     if (this.#timers.length > 0) return;
     const { timers } = this.#context.world;
     // The Raft status is requested first, so that it does not queue behind the backlog of messages.
@@ -170,10 +170,10 @@ export class Viewers {
     if (frame.flow.length === 0) return;
     const text = JSON.stringify({ traffic: frame });
     for (const viewer of this.#viewers) {
-      const viewerText = viewer.knowsNames
+      const viewerText = viewer.hasNameTables
         ? text
         : JSON.stringify({ traffic: { ...frame, ...traffic.nameTables() } });
-      viewer.knowsNames = viewer.send(viewerText);
+      viewer.hasNameTables = viewer.send(viewerText);
     }
   }
 
@@ -184,8 +184,8 @@ export class Viewers {
 }
 
 function isOnEdge([end, otherEnd]: readonly [string, string], { from, to }: MessageRecord): boolean {
-  const leads = (a: string, b: string) => matchesEnd(a, from) && matchesEnd(b, to);
-  return leads(end, otherEnd) || leads(otherEnd, end);
+  const goesFromTo = (a: string, b: string) => matchesEnd(a, from) && matchesEnd(b, to);
+  return goesFromTo(end, otherEnd) || goesFromTo(otherEnd, end);
 }
 
 /**

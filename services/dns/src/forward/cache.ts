@@ -1,8 +1,8 @@
 import type { UpstreamResponse } from '../wire/foreign.js';
 
 /** The same cache limits as in kubeadm's CoreDNS: 30 s, and 5 s for responses without records. */
-const keepMsMax = 30_000;
-const keepEmptyMs = 5_000;
+const cacheTtlMsMax = 30_000;
+const negativeTtlMsMax = 5_000;
 const entriesMax = 2_000;
 const bytesMax = 2 * 2 ** 20;
 
@@ -34,15 +34,15 @@ export class ResponseCache {
     const { rcode, isTruncated, ttlSeconds = 0 } = answer;
     if (isTruncated || (rcode !== 0 && rcode !== 3)) return;
     // Offset 6 of the DNS header holds the number of answer records.
-    const isEmpty = rcode === 3 || answer.message.readUInt16BE(6) === 0;
-    const keepMs = Math.min(ttlSeconds * 1_000, isEmpty ? keepEmptyMs : keepMsMax);
-    if (keepMs === 0) return;
+    const isNegative = rcode === 3 || answer.message.readUInt16BE(6) === 0;
+    const cacheTtlMs = Math.min(ttlSeconds * 1_000, isNegative ? negativeTtlMsMax : cacheTtlMsMax);
+    if (cacheTtlMs === 0) return;
     const existingEntry = this.#entries.get(key);
     if (existingEntry !== undefined) this.#drop(key, existingEntry);
-    this.#put(key, { answer, storedAtMs: nowMs, expiresAtMs: nowMs + keepMs });
-    for (const [oldest, entry] of this.#entries) {
+    this.#put(key, { answer, storedAtMs: nowMs, expiresAtMs: nowMs + cacheTtlMs });
+    for (const [oldestKey, entry] of this.#entries) {
       if (this.#entries.size <= entriesMax && this.#totalBytes <= bytesMax) break;
-      this.#drop(oldest, entry);
+      this.#drop(oldestKey, entry);
     }
   }
 

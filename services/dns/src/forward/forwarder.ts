@@ -35,7 +35,7 @@ export class Forwarder {
 
   /** Rejects if no server responds. */
   async query(query: Query, transport: Transport): Promise<ForwardResult> {
-    const key = keyOf(query);
+    const key = cacheKeyOf(query);
     const cached = this.#cache.get(key, this.#options.clock.monotonicMs());
     if (cached !== undefined) return cached;
     // The key includes the transport, because a truncated UDP response is useless to a TCP client.
@@ -71,7 +71,7 @@ export class Forwarder {
 /**
  * Queries with the same key have the same response. The key includes the flags, because responses echo them.
  */
-function keyOf({ flags, questionBytes, edns }: Query): string {
+function cacheKeyOf({ flags, questionBytes, edns }: Query): string {
   const text = Buffer.from(questionBytes).toString('latin1');
   // Lowercase only the name. The last four bytes are the numeric type and class.
   const question = text.slice(0, -4).toLowerCase() + text.slice(-4);

@@ -4,7 +4,7 @@ import type { Address } from '@kubelab/world';
 const dnsPort = 53;
 
 /** Returns the servers of a resolv.conf (resolv.conf(5)). */
-export function nameservers(text: string): readonly Address[] {
+export function parseNameservers(text: string): readonly Address[] {
   return text.split(/\r?\n/).flatMap((line) => {
     const [keyword, host = ''] = line.trim().split(/\s+/);
     return keyword === 'nameserver' && isAddress(host) ? [{ host, port: dnsPort }] : [];

@@ -8,7 +8,7 @@ import {
   type WatchProcess,
 } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
-import { type MayChange, PerEntry } from '@kubelab/wire';
+import { type MaybeLive, PerEntry } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import { dnsNamespace, buildDnsService, buildDnsSlice, sliceNameOf } from './objects.js';
 
@@ -39,7 +39,7 @@ export interface PublisherOptions {
   /** The address of the Service. */
   readonly clusterIp: string;
   /** The other servers, with their wire addresses. */
-  readonly peers: MayChange<Readonly<Record<string, Address>>>;
+  readonly peers: MaybeLive<Readonly<Record<string, Address>>>;
   readonly watch: WatchProcess;
 }
 
@@ -128,7 +128,7 @@ export class Publisher {
       try {
         await step();
       } catch (error) {
-        if (!isStale(error)) this.#logFailure(error);
+        if (!isStaleCacheError(error)) this.#logFailure(error);
         this.#options.world.timers.setTimeout(() => {
           if (this.#isReady) this.#enqueue(step);
         }, retryDelayMs);
@@ -183,7 +183,7 @@ export class Publisher {
     const api = client.for<EndpointSlice>(endpointSliceKind);
     const context = this.#isReady ? {} : { deadlineMs: shutdownWriteTimeoutMs };
     const existingSlice = slices.get(`${dnsNamespace}/${desiredSlice.metadata.name}`);
-    if (existingSlice !== undefined && isSame(existingSlice, desiredSlice)) return;
+    if (existingSlice !== undefined && hasSameEndpoint(existingSlice, desiredSlice)) return;
     const { resourceVersion } = existingSlice?.metadata ?? {};
     const metadata = { ...desiredSlice.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) };
     if (existingSlice === undefined) await api.create(desiredSlice, context);
@@ -192,7 +192,7 @@ export class Publisher {
 }
 
 /** Whether a write failed because the informer has not reported the object's last change yet. */
-function isStale(error: unknown): boolean {
+function isStaleCacheError(error: unknown): boolean {
   return isConflict(error) || isNotFound(error) || reasonOf(error) === 'AlreadyExists';
 }
 
@@ -200,7 +200,7 @@ function reasonOf(error: unknown): string | undefined {
   return error instanceof ApiError ? error.reason : undefined;
 }
 
-function isSame(existingSlice: EndpointSlice, desiredSlice: EndpointSlice): boolean {
+function hasSameEndpoint(existingSlice: EndpointSlice, desiredSlice: EndpointSlice): boolean {
   const [a, b] = [existingSlice, desiredSlice].map(({ endpoints: [endpoint] = [], ports: [port] = [] }) =>
     [endpoint?.addresses, endpoint?.conditions?.ready, port?.port].join(),
   );

@@ -17,12 +17,12 @@ export interface FaultEffect {
  * the response wins.
  */
 export function combineFaults(faults: readonly DnsFault[], name: string): FaultEffect | undefined {
-  const matching = faults.filter(
+  const matchingFaults = faults.filter(
     ({ names }) => names?.some((prefix) => name === prefix || name.startsWith(`${prefix}.`)) ?? true,
   );
-  if (matching.length === 0) return undefined;
+  if (matchingFaults.length === 0) return undefined;
   return {
-    delayMs: matching.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
-    answer: matching.find(({ answer }) => answer !== undefined)?.answer,
+    delayMs: matchingFaults.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
+    answer: matchingFaults.find(({ answer }) => answer !== undefined)?.answer,
   };
 }

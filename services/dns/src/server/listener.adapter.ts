@@ -17,7 +17,7 @@ export type QueryHandler = (
 
 const connectionsMax = 256;
 /** A connection without a complete query for this long is closed (RFC 7766, 6.2.3). */
-const idleMs = 10_000;
+const idleTimeoutMs = 10_000;
 /** Queries have at most 300 bytes. A connection that announces much more is closed. */
 const queryBytesMax = 4_096;
 /** Limit of concurrent queries per connection. At the limit, reading pauses. */
@@ -127,7 +127,7 @@ function listenTcp({ host, port }: Address, accept: (socket: Socket) => void): P
 function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler): void {
   const source = socketText({ address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
   let pending = 0;
-  let idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
+  let idleTimer = world.timers.setTimeout(() => socket.destroy(), idleTimeoutMs);
   const reply = (response: Buffer | undefined) => {
     pending -= 1;
     if (pending < pendingMax && socket.isPaused()) socket.resume();
@@ -137,8 +137,8 @@ function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler
   };
   const decoder = new FrameDecoder((message) => {
     if (socket.destroyed) return;
-    idle.cancel();
-    idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
+    idleTimer.cancel();
+    idleTimer = world.timers.setTimeout(() => socket.destroy(), idleTimeoutMs);
     pending += 1;
     if (pending >= pendingMax) socket.pause();
     const response = handleQuery(message, 'tcp', source);
@@ -146,7 +146,7 @@ function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler
     else reply(response);
   });
   socket.on('error', () => socket.destroy());
-  socket.once('close', () => idle.cancel());
+  socket.once('close', () => idleTimer.cancel());
   socket.on('data', (data) => {
     decoder.add(data);
     if (decoder.pendingBytes > queryBytesMax) socket.destroy();

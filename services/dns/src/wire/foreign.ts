@@ -9,12 +9,12 @@ export interface UpstreamResponse {
   readonly rcode: number;
   readonly isTruncated: boolean;
   /** The positions of the records' TTLs in the message. */
-  readonly lifetimes: readonly number[];
+  readonly ttlOffsets: readonly number[];
   /** The shortest TTL, in seconds. Undefined without records. */
   readonly ttlSeconds: number | undefined;
 }
 
-const optionType = 41;
+const optRecordType = 41;
 const pointerBits = 0xc0;
 
 /**
@@ -33,7 +33,7 @@ export function readUpstreamResponse(
   if ((flags & 0x8000) === 0 || message.readUInt16BE(4) !== 1) return undefined;
   const sentQuestion = Buffer.from(questionBytes).toString('latin1').toLowerCase();
   if (message.toString('latin1', headerBytes, questionEnd).toLowerCase() !== sentQuestion) return undefined;
-  const lifetimes: number[] = [];
+  const ttlOffsets: number[] = [];
   let ttlSeconds: number | undefined;
   let offset = questionEnd;
   // These header offsets hold the numbers of answer, authority and additional records.
@@ -42,14 +42,14 @@ export function readUpstreamResponse(
     // Ten fixed bytes follow a record's name: type (2), class (2), TTL (4) and data length (2).
     const fieldsOffset = findNameEnd(message, offset);
     if (fieldsOffset === undefined || fieldsOffset + 10 > message.length) return undefined;
-    if (message.readUInt16BE(fieldsOffset) !== optionType) {
-      lifetimes.push(fieldsOffset + 4);
+    if (message.readUInt16BE(fieldsOffset) !== optRecordType) {
+      ttlOffsets.push(fieldsOffset + 4);
       ttlSeconds = Math.min(ttlSeconds ?? Number.POSITIVE_INFINITY, message.readUInt32BE(fieldsOffset + 4));
     }
     offset = fieldsOffset + 10 + message.readUInt16BE(fieldsOffset + 8);
   }
   if (offset > message.length) return undefined;
-  return { message, rcode: flags & 15, isTruncated: (flags & 0x0200) !== 0, lifetimes, ttlSeconds };
+  return { message, rcode: flags & 15, isTruncated: (flags & 0x0200) !== 0, ttlOffsets, ttlSeconds };
 }
 
 function findNameEnd(message: Buffer, start: number): number | undefined {
@@ -64,7 +64,7 @@ function findNameEnd(message: Buffer, start: number): number | undefined {
 
 /** Adapts an upstream response to `query`. `ageSeconds` is the time since it was received. */
 export function adaptResponse(
-  { message, lifetimes }: UpstreamResponse,
+  { message, ttlOffsets }: UpstreamResponse,
   query: Query,
   ageSeconds: number,
 ): Buffer {
@@ -72,6 +72,6 @@ export function adaptResponse(
   copy.writeUInt16BE(query.id, 0);
   copy.set(query.questionBytes, headerBytes);
   if (ageSeconds > 0)
-    for (const offset of lifetimes) copy.writeUInt32BE(Math.max(0, copy.readUInt32BE(offset) - ageSeconds), offset);
+    for (const offset of ttlOffsets) copy.writeUInt32BE(Math.max(0, copy.readUInt32BE(offset) - ageSeconds), offset);
   return copy;
 }

@@ -1,8 +1,8 @@
 /** Prefixes a message with its length in two bytes, as DNS over TCP requires (RFC 1035, 4.2.2). */
 export function encodeFrame(message: Uint8Array): Buffer {
-  const length = Buffer.alloc(2);
-  length.writeUInt16BE(message.length);
-  return Buffer.concat([length, message]);
+  const lengthPrefix = Buffer.alloc(2);
+  lengthPrefix.writeUInt16BE(message.length);
+  return Buffer.concat([lengthPrefix, message]);
 }
 
 /** Splits a TCP byte stream into length-prefixed DNS messages. */

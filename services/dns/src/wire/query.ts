@@ -71,15 +71,15 @@ export function readQuery(message: Buffer): Received | undefined {
   const [questions, answers, authorities, additionals = 0] = sectionCounts;
   if (questions !== 1 || answers !== 0 || authorities !== 0 || additionals > additionalsMax)
     return invalidRequest(rcodes.formatError);
-  const labels = labelsOf(message);
+  const labels = readLabels(message);
   if (labels === undefined) return invalidRequest(rcodes.formatError);
   const questionEnd = headerBytes + labels.reduce((bytes, label) => bytes + 1 + label.length, 1) + 4;
   const packet = tryDecode(message);
   const type = packet?.questions?.[0]?.type;
   if (packet === undefined || type === undefined) return invalidRequest(rcodes.formatError);
   if (message.readUInt16BE(questionEnd - 2) !== classInternet) return invalidRequest(rcodes.refused);
-  const option = packet.additionals?.find((record) => record.type === 'OPT');
-  const edns = option === undefined ? undefined : ednsOf(option);
+  const optRecord = packet.additionals?.find((record) => record.type === 'OPT');
+  const edns = optRecord === undefined ? undefined : ednsOf(optRecord);
   return {
     kind: 'query',
     query: {
@@ -101,7 +101,7 @@ function ednsOf({ udpPayloadSize, ednsVersion, flag_do: dnssecOk }: OptAnswer): 
  * with dots, which is ambiguous if a label contains one. Undefined if the name is incomplete, or compressed,
  * which the first name of a message cannot be.
  */
-function labelsOf(message: Buffer): string[] | undefined {
+function readLabels(message: Buffer): string[] | undefined {
   const labels: string[] = [];
   let offset = headerBytes;
   for (;;) {

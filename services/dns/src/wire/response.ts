@@ -42,20 +42,20 @@ export function udpLimit({ edns }: Query): number {
  */
 export function writeResponse(query: Query, response: Response, bytesMax: number): Buffer {
   const { id, flags, edns, questionBytes } = query;
-  const option = edns === undefined ? undefined : optionRecord(response.rcode, edns.dnssecOk);
-  const writer = new Writer(questionBytes, bytesMax - (option?.length ?? 0));
+  const optRecord = edns === undefined ? undefined : encodeOptRecord(response.rcode, edns.dnssecOk);
+  const writer = new Writer(questionBytes, bytesMax - (optRecord?.length ?? 0));
   const answerCount = writer.write(response.answers);
   const authorityCount = answerCount === response.answers.length ? writer.write(response.authorities) : 0;
-  const isWhole = answerCount + authorityCount === response.answers.length + response.authorities.length;
-  const additionalCount = isWhole ? writer.write(response.additionals) : 0;
+  const isComplete = answerCount + authorityCount === response.answers.length + response.authorities.length;
+  const additionalCount = isComplete ? writer.write(response.additionals) : 0;
   const authoritativeFlag = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
-  const truncated = isWhole && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
+  const truncated = isComplete && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
   const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncated | (response.rcode & 15);
-  const counts = [1, answerCount, authorityCount, additionalCount + (option === undefined ? 0 : 1)];
+  const counts = [1, answerCount, authorityCount, additionalCount + (optRecord === undefined ? 0 : 1)];
   return Buffer.concat([
     encodeHeader(id, headerFlags, counts),
     ...writer.parts,
-    ...(option === undefined ? [] : [option]),
+    ...(optRecord === undefined ? [] : [optRecord]),
   ]);
 }
 
@@ -80,16 +80,16 @@ function encodeHeader(id: number, headerFlags: number, counts: readonly number[]
  * Returns the OPT record with the UDP size that this server accepts. It also carries the upper bits of the
  * status.
  */
-function optionRecord(rcode: Rcode, dnssecOk: boolean): Buffer {
-  const option = { udpPayloadSize: ednsBytesMax, extendedRcode: rcode >> 4, ednsVersion: 0, options: [] };
+function encodeOptRecord(rcode: Rcode, dnssecOk: boolean): Buffer {
+  const optRecord = { udpPayloadSize: ednsBytesMax, extendedRcode: rcode >> 4, ednsVersion: 0, options: [] };
   const flags = dnssecOk ? DNSSEC_OK : 0;
-  return recordBytes({ type: 'OPT', name: '.', ...option, flags, flag_do: dnssecOk });
+  return recordBytes({ type: 'OPT', name: '.', ...optRecord, flags, flag_do: dnssecOk });
 }
 
 /** Encodes a query for forwarding to an upstream server. */
 export function writeQuery(id: number, { flags, questionBytes, edns }: Query): Buffer {
-  const option = edns === undefined ? [] : [optionRecord(rcodes.noError, edns.dnssecOk)];
-  return Buffer.concat([encodeHeader(id, flags, [1, 0, 0, option.length]), questionBytes, ...option]);
+  const optRecord = edns === undefined ? [] : [encodeOptRecord(rcodes.noError, edns.dnssecOk)];
+  return Buffer.concat([encodeHeader(id, flags, [1, 0, 0, optRecord.length]), questionBytes, ...optRecord]);
 }
 
 /**
@@ -123,7 +123,7 @@ class Writer {
   }
 
   #writeRecord(record: ResourceRecord): boolean {
-    const owner = this.#owner(record.name);
+    const owner = this.#encodeOwnerName(record.name);
     const recordBody = recordBytes(record).subarray(1);
     if (this.#bytesWritten + owner.length + recordBody.length > this.#bytesMax) return false;
     this.#remember(owner, this.#bytesWritten);
@@ -134,7 +134,7 @@ class Writer {
     return true;
   }
 
-  #owner(name: string): Buffer {
+  #encodeOwnerName(name: string): Buffer {
     const position = this.#positions.get(name.toLowerCase());
     if (position === undefined) return encodeName(name);
     const pointer = Buffer.alloc(2);

@@ -53,12 +53,12 @@ export function answerQuestion(objects: ClusterObjects, zone: string, question: 
  * Whether the response may depend on the cluster's objects. Every PTR query may concern a cluster address.
  */
 export function isAboutCluster(zone: string, { labels, type }: Question): boolean {
-  return type === 'PTR' || labelsBelow(labels, zone) !== undefined;
+  return type === 'PTR' || stripZone(labels, zone) !== undefined;
 }
 
 function resolve(objects: ClusterObjects, zone: string, question: Question, aliasDepth: number): Answer {
   const { labels, type } = question;
-  const relativeLabels = labelsBelow(labels, zone);
+  const relativeLabels = stripZone(labels, zone);
   if (relativeLabels === undefined) return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
   // The remaining labels are read from right to left: `svc`, the namespace, the Service.
   const [kind, ...remainingLabels] = relativeLabels.toReversed();
@@ -100,7 +100,7 @@ function answerAlias(
 }
 
 /** Returns the labels in front of the zone, or undefined if the name is not in the zone. */
-function labelsBelow(labels: readonly string[], zone: string): readonly string[] | undefined {
+function stripZone(labels: readonly string[], zone: string): readonly string[] | undefined {
   const root = zone.split('.');
   const zoneStart = labels.length - root.length;
   return zoneStart >= 0 && root.every((label, index) => label === labels[zoneStart + index])

@@ -12,7 +12,7 @@ interface Informers {
  * Gives the DNS server its Namespaces, Services and EndpointSlices directly from informer caches, so every
  * query sees the latest cached state.
  */
-export function informedObjects({ namespaces, services, slices }: Informers): ClusterObjects {
+export function objectsFromInformers({ namespaces, services, slices }: Informers): ClusterObjects {
   const slicesByService = slices.index(({ metadata }) => [
     `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`,
   ]);

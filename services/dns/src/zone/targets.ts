@@ -54,7 +54,7 @@ function stripUnderscore(label = ''): string {
   return label.replace(/^_/, '');
 }
 
-function isRequested(port: { name?: string; protocol?: string }, requested: PortName | undefined): boolean {
+function matchesPort(port: { name?: string; protocol?: string }, requested: PortName | undefined): boolean {
   return (
     requested === undefined ||
     (requested.name !== '' &&
@@ -84,7 +84,7 @@ function clusterIpTargets(
   labels: readonly string[],
 ): Target[] {
   return (serviceLabels.spec?.ports ?? [])
-    .filter((port) => isRequested(port, requested))
+    .filter((port) => matchesPort(port, requested))
     .flatMap(({ port }) => clusterIpsOf(serviceLabels).map((address) => ({ labels, address, port })));
 }
 
@@ -96,7 +96,7 @@ function sliceTargets(
   // An invalid port becomes undefined, so it gets no SRV record. The API accepts any number as the port of a
   // slice, but a record has 16 bits for it.
   const portNumbers = ports
-    .filter((port) => isRequested(port, requested.port))
+    .filter((port) => matchesPort(port, requested.port))
     .map(({ port }) => (port !== undefined && port >= 0 && port <= 65_535 ? port : undefined));
   // A headless Service may have no ports. Its endpoints still get address records.
   if (ports.length === 0 && requested.port === undefined) portNumbers.push(undefined);

@@ -9,7 +9,7 @@ import { membersGroup } from '../server/peers/raft-transport.js';
  * forgotten its votes and the entries that it acknowledged, so it must not run under its id again. This RPC
  * asks the other members whether the member has run before (etcd: "member has already been bootstrapped").
  */
-const method = 'peer.founding';
+const bootstrapMethod = 'peer.founding';
 const requestDeadlineMs = 1_000;
 const retryMs = 20;
 
@@ -26,9 +26,9 @@ export function createBootstrapService(getState: () => BootstrapState): WireServ
   return {
     authorize: ({ organizations, commonName }) => {
       if (organizations.includes(membersGroup)) return;
-      throw new WireError('permissionDenied', `${method} is for ${membersGroup}; this is ${commonName}`);
+      throw new WireError('permissionDenied', `${bootstrapMethod} is for ${membersGroup}; this is ${commonName}`);
     },
-    unary: { [method]: () => ({ head: getState(), payload: noBytes }) },
+    unary: { [bootstrapMethod]: () => ({ head: getState(), payload: noBytes }) },
   };
 }
 
@@ -51,7 +51,7 @@ export async function queryBootstrapState(
   try {
     for (;;) {
       try {
-        const { head } = await client.request(method, { head: null, payload: noBytes }, options);
+        const { head } = await client.request(bootstrapMethod, { head: null, payload: noBytes }, options);
         const { clusterId, started } = propertiesOf(head);
         return head === null ? null : { clusterId: String(clusterId), started: [started].flat().map(String) };
       } catch (error) {

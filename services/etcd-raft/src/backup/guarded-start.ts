@@ -9,7 +9,7 @@ import {
 import type { World } from '@kubelab/world';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { type MemberRecord, readMemberRecord } from '../server/bootstrap/data-directory.js';
-import { newCluster, urlOf } from '../server/bootstrap/new-cluster.js';
+import { createMemberRecord, urlOf } from '../server/bootstrap/new-cluster.js';
 import { fetchCluster } from '../server/peers/peers.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
 import { WalCorruptionError } from '../wal/wal.js';
@@ -121,13 +121,13 @@ async function requireFirstStart(
 ): Promise<void> {
   const { world } = context;
   const record = await readMemberRecord(world, config.dataDirectory);
-  const joins = record === undefined && config.initialClusterState === 'existing';
+  const isJoining = record === undefined && config.initialClusterState === 'existing';
   // A restored member starts from its snapshot, so it does not wait for the other members.
-  const waits = joins
+  const waits = isJoining
     ? config.remoteRestore === true
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
   if (waits) await beforeWaiting();
-  if (!joins) await requireNeverStarted(context, config, { record, waits });
+  if (!isJoining) await requireNeverStarted(context, config, { record, waits });
   else if (waits) await waitUntilAdded(context, config);
 }
 
@@ -144,10 +144,10 @@ async function requireNeverStarted(
   { record, waits }: { readonly record: MemberRecord | undefined; readonly waits: boolean },
 ): Promise<void> {
   const { name, tls } = config;
-  const { id, clusterId } = record ?? newCluster(config);
+  const { id, clusterId } = record ?? createMemberRecord(config);
   // A different cluster id means that the store was restored, or has other members than the flags name. Only
   // a member with a record (member.json) may start then.
-  const knowsMember = (response: BootstrapState) =>
+  const provesEarlierRun = (response: BootstrapState) =>
     response !== null &&
     (response.clusterId === clusterId ? response.started.includes(id) : record === undefined);
   const unresponsive = new Set(otherMembers(config).map(([memberName]) => memberName));
@@ -169,7 +169,7 @@ async function requireNeverStarted(
     });
     if (response === undefined) return;
     unresponsive.delete(to);
-    if (!knowsMember(response)) return;
+    if (!provesEarlierRun(response)) return;
     witness ??= to;
     controller.abort();
   };

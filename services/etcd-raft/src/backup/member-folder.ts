@@ -10,7 +10,7 @@ import type { NewStore, RestorableMember } from './contract.js';
  */
 const fenceFileName = 'restoring';
 const stagedName = (id: string) => `staged-${id}.db`;
-const isStaged = (name: string) => name.startsWith('staged-');
+const isStagedFile = (name: string) => name.startsWith('staged-');
 /**
  * The files and directories that a restore deletes. member.json comes first, so that a crash cannot leave the
  * member's id on disk without its WAL.
@@ -40,7 +40,7 @@ export class MemberFolder implements RestorableMember {
     const { disk } = this.#world;
     const { directory } = this.#options;
     await disk.makeDirectory(directory, { private: true });
-    for (const name of (await disk.list(directory)).filter(isStaged)) await disk.remove(this.#pathOf(name));
+    for (const name of (await disk.list(directory)).filter(isStagedFile)) await disk.remove(this.#pathOf(name));
     const file = await disk.open(this.#pathOf(stagedName(id)), { create: true });
     try {
       let position = 0;
@@ -90,8 +90,8 @@ export class MemberFolder implements RestorableMember {
 
   async #requireFence(id: string): Promise<void> {
     const { name, directory } = this.#options;
-    const isHeld = await isFenced(this.#world, directory);
-    const fenceContent = isHeld ? await this.#world.disk.readFile(this.#pathOf(fenceFileName)) : undefined;
+    const hasFence = await isFenced(this.#world, directory);
+    const fenceContent = hasFence ? await this.#world.disk.readFile(this.#pathOf(fenceFileName)) : undefined;
     if (new TextDecoder().decode(fenceContent) !== id) throw new Error(`another restore has taken over ${name}`);
   }
 

@@ -31,10 +31,10 @@ export function serveWithoutStore(
   const refuse = () => {
     throw new WireError('unavailable', `${name} takes no part in the store`, { retryable: true });
   };
-  const noStore: WireService = {
+  const unavailableStore: WireService = {
     unary: Object.fromEntries(storeMethods.map((method) => [method, refuse])),
     stream: { 'store.watch': refuse, [backupMethods.snapshot]: refuse },
     datagram: { 'raft.message': () => undefined },
   };
-  return serveWire(context, { address: listen, tls, services: [...services, noStore, debug] });
+  return serveWire(context, { address: listen, tls, services: [...services, unavailableStore, debug] });
 }

@@ -41,7 +41,7 @@ export const authKeys = { enabled: 'authEnabled', revision: 'authRevision' } as 
 /** The oldest version of etcd that understands all this data. Older versions refuse to start with it. */
 export const clusterVersion = '3.4.0';
 
-export const lease = protobuf.message({
+export const leaseCodec = protobuf.message({
   id: protobuf.int64(1),
   ttl: protobuf.int(2),
   remainingTtl: protobuf.int(3),
@@ -58,7 +58,7 @@ const userOptions = protobuf.message({ noPassword: protobuf.bool(1) });
 export const user = protobuf.message({
   name: protobuf.text(1),
   password: protobuf.text(2),
-  roles: protobuf.manyTexts(3),
+  roles: protobuf.textList(3),
   options: protobuf.packedReader(4, () => userOptions),
 });
 
@@ -70,5 +70,5 @@ const permission = protobuf.message({
 
 export const role = protobuf.message({
   name: protobuf.text(1),
-  permissions: protobuf.many(2, () => permission),
+  permissions: protobuf.messageList(2, () => permission),
 });

@@ -22,7 +22,7 @@ export const bucketFlag = 1;
 
 export const pageKinds = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
 
-const magic = 0xed0c_daed;
+const magicNumber = 0xed0c_daed;
 const formatVersion = 2;
 const checksumOffset = 56;
 
@@ -45,14 +45,14 @@ export interface PageHeader {
   readonly page: number;
   readonly kind: number;
   readonly elementCount: number;
-  readonly overflow: number;
+  readonly overflowPages: number;
 }
 
 export function writePageHeader(target: Buffer, offset: number, header: PageHeader): void {
   writeUint64(target, offset, header.page);
   target.writeUInt16LE(header.kind, offset + 8);
   target.writeUInt16LE(header.elementCount, offset + 10);
-  target.writeUInt32LE(header.overflow, offset + 12);
+  target.writeUInt32LE(header.overflowPages, offset + 12);
 }
 
 export function readPageHeader(bytes: Buffer, offset = 0): PageHeader {
@@ -60,12 +60,12 @@ export function readPageHeader(bytes: Buffer, offset = 0): PageHeader {
     page: readUint64(bytes, offset),
     kind: bytes.readUInt16LE(offset + 8),
     elementCount: bytes.readUInt16LE(offset + 10),
-    overflow: bytes.readUInt32LE(offset + 12),
+    overflowPages: bytes.readUInt32LE(offset + 12),
   };
 }
 
 export function writeMeta(target: Buffer, offset: number, meta: Meta): void {
-  target.writeUInt32LE(magic, offset);
+  target.writeUInt32LE(magicNumber, offset);
   target.writeUInt32LE(formatVersion, offset + 4);
   target.writeUInt32LE(meta.pageBytes, offset + 8);
   target.writeUInt32LE(0, offset + 12);
@@ -79,7 +79,7 @@ export function writeMeta(target: Buffer, offset: number, meta: Meta): void {
 
 /** Returns undefined for an invalid meta page; a file has two meta pages, so the caller can try the other. */
 export function readMeta(bytes: Buffer): Meta | undefined {
-  if (bytes.byteLength < metaBytes || bytes.readUInt32LE(0) !== magic) return undefined;
+  if (bytes.byteLength < metaBytes || bytes.readUInt32LE(0) !== magicNumber) return undefined;
   if (bytes.readUInt32LE(4) !== formatVersion) return undefined;
   if (bytes.readBigUInt64LE(checksumOffset) !== fnv64a(bytes.subarray(0, checksumOffset))) return undefined;
   return {

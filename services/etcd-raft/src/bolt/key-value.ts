@@ -23,7 +23,7 @@ const traceField = 1001;
 /** The protobuf tag of `traceField`, with wire type 2 (length-delimited). */
 const traceTag = traceField * 8 + 2;
 
-const keyValue = protobuf.message({
+const keyValueCodec = protobuf.message({
   key: protobuf.bytes(1),
   createRevision: protobuf.int(2),
   version: protobuf.int(4),
@@ -70,7 +70,7 @@ export function readVersion(
   value: Buffer,
 ): { readonly version: Version; readonly parts: readonly Uint8Array[] } {
   const { main, sub, deleted } = readRevisionKey(key);
-  const kv = keyValue.decode(value);
+  const kv = keyValueCodec.decode(value);
   if (!deleted && kv.version < 1) throw new BoltError(`revision ${main}.${sub} has no version of its key`);
   const fields = deleted
     ? { ...kv, createRevision: 0, version: 0, lease: 0n, value: new Uint8Array(0) }

@@ -56,9 +56,9 @@ export function pagesFor(bytes: number): number {
 
 /** Positions of a bucket's pages: first the leaves, then each level of branches, with the root last. */
 export interface BucketLayout {
-  readonly leaves: number;
+  readonly leafCount: number;
   /** Number of branches per level, from the bottom up; empty if there is only one leaf. */
-  readonly levels: readonly number[];
+  readonly branchCounts: readonly number[];
   /** Number of pages per branch. */
   readonly branchPages: number;
   readonly pages: number;
@@ -67,16 +67,16 @@ export interface BucketLayout {
 /** Computes the pages that a bucket's B+tree needs from the sizes of its entries. */
 export class BucketPlanner {
   readonly #packer = new LeafPacker();
-  #leaves = 0;
+  #leafCount = 0;
   #pages = 0;
-  #keyBytes = 0;
+  #longestKeyBytes = 0;
 
   add(piece: EntryBatch): void {
     for (let index = 0; index < piece.length; index += 1) {
       const keyBytes = piece.keyBytes(index);
       if (keyBytes > keyBytesMax)
         throw new BoltError(`a key of ${keyBytes} bytes: snapshots hold keys of up to ${keyBytesMax}`);
-      if (keyBytes > this.#keyBytes) this.#keyBytes = keyBytes;
+      if (keyBytes > this.#longestKeyBytes) this.#longestKeyBytes = keyBytes;
       const bytes = keyBytes + piece.valueBytes(index);
       if (!this.#packer.fits(bytes)) this.#endLeaf();
       this.#packer.add(bytes);
@@ -85,20 +85,20 @@ export class BucketPlanner {
 
   finish(): BucketLayout {
     this.#endLeaf();
-    const elementBytesMax = elementBytes + this.#keyBytes;
+    const elementBytesMax = elementBytes + this.#longestKeyBytes;
     const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeaderBytes) / elementBytesMax));
     const branchPages = pagesFor(pageHeaderBytes + fanout * elementBytesMax);
-    const levels: number[] = [];
-    for (let nodeCount = this.#leaves; nodeCount > 1; ) {
+    const branchCounts: number[] = [];
+    for (let nodeCount = this.#leafCount; nodeCount > 1; ) {
       nodeCount = Math.ceil(nodeCount / fanout);
-      levels.push(nodeCount);
+      branchCounts.push(nodeCount);
     }
-    const branchCount = levels.reduce((sum, nodeCount) => sum + nodeCount, 0);
-    return { leaves: this.#leaves, levels, branchPages, pages: this.#pages + branchCount * branchPages };
+    const branchCount = branchCounts.reduce((sum, nodeCount) => sum + nodeCount, 0);
+    return { leafCount: this.#leafCount, branchCounts, branchPages, pages: this.#pages + branchCount * branchPages };
   }
 
   #endLeaf(): void {
-    this.#leaves += 1;
+    this.#leafCount += 1;
     this.#pages += pagesFor(this.#packer.used);
     this.#packer.clear();
   }

@@ -7,7 +7,7 @@ import { MvccStore } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { isValidRange } from '../state/permissions.js';
 import { StoreState } from '../state/state-machine.js';
-import { alarmCodec, authKeys, bucketNames, lease, metaKeys, role, user } from './etcd-buckets.js';
+import { alarmCodec, authKeys, bucketNames, leaseCodec, metaKeys, role, user } from './etcd-buckets.js';
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
@@ -69,7 +69,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
   });
   const entriesOf = (name: string) => readBucket(database, name);
   for (const [, value] of await entriesOf(bucketNames.leases)) {
-    const { id, ttl, remainingTtl } = lease.decode(value);
+    const { id, ttl, remainingTtl } = leaseCodec.decode(value);
     throwIfRefused(state.lessor.grant(id, ttl, options.nowMs()), `lease ${id.toString(16)}`);
     if (remainingTtl > 0) state.lessor.checkpoint([{ id, remainingTtl }], options.nowMs());
   }

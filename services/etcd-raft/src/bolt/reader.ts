@@ -37,25 +37,25 @@ export interface BoltEntry {
  * without any trailing hash.
  */
 export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: number): Promise<BoltReader> {
-  const firstMeta = await metaAt(file, 0, bytes);
+  const firstMeta = await readMetaAt(file, 0, bytes);
   // The first meta page gives the position of the second. If the first is damaged,
   // all valid page sizes are tried.
   const sizes: number[] = firstMeta === undefined ? [] : [firstMeta.pageBytes];
   if (firstMeta === undefined) for (let size = pageBytesMin; size <= pageBytesMax; size *= 2) sizes.push(size);
-  let newest = firstMeta;
+  let newestMeta = firstMeta;
   for (const size of sizes) {
-    const secondMeta = await metaAt(file, size, bytes);
+    const secondMeta = await readMetaAt(file, size, bytes);
     if (secondMeta?.pageBytes !== size) continue;
-    if (newest === undefined || secondMeta.transaction > newest.transaction) newest = secondMeta;
+    if (newestMeta === undefined || secondMeta.transaction > newestMeta.transaction) newestMeta = secondMeta;
   }
-  if (newest === undefined)
+  if (newestMeta === undefined)
     throw new BoltError(`${file.path} is no bbolt database, or its beginning is damaged`);
-  if (newest.pages * newest.pageBytes > bytes)
-    throw new BoltError(`${file.path} is cut off: ${bytes} bytes of ${newest.pages} pages`);
-  return new BoltReader(file, newest);
+  if (newestMeta.pages * newestMeta.pageBytes > bytes)
+    throw new BoltError(`${file.path} is cut off: ${bytes} bytes of ${newestMeta.pages} pages`);
+  return new BoltReader(file, newestMeta);
 }
 
-async function metaAt(
+async function readMetaAt(
   file: Pick<DiskFile, 'read'>,
   position: number,
   bytes: number,
@@ -98,7 +98,7 @@ export class BoltReader {
       throw this.#corruptionError(`bucket ${bucket} is too short`);
     const leaves =
       root === 0
-        ? [this.#leafElements(value.subarray(bucketBytes), readPageHeader(value, bucketBytes))]
+        ? [this.#parseLeaf(value.subarray(bucketBytes), readPageHeader(value, bucketBytes))]
         : this.#walkLeaves(root, 0);
     let previousKey: Buffer | undefined;
     for await (const elements of leaves) {
@@ -124,7 +124,7 @@ export class BoltReader {
     const bytes = await this.#page(page);
     const header = readPageHeader(bytes);
     if (header.kind === pageKinds.leaf) {
-      yield this.#leafElements(bytes, header);
+      yield this.#parseLeaf(bytes, header);
       return;
     }
     if (header.kind !== pageKinds.branch) throw this.#corruptionError(`page ${page} is of kind ${header.kind}`);
@@ -133,7 +133,7 @@ export class BoltReader {
       yield* this.#walkLeaves(readUint64(bytes, pageHeaderBytes + index * elementBytes + 8), depth + 1);
   }
 
-  #leafElements(bytes: Buffer, header: PageHeader): readonly LeafElement[] {
+  #parseLeaf(bytes: Buffer, header: PageHeader): readonly LeafElement[] {
     if (header.kind !== pageKinds.leaf) throw this.#corruptionError(`page ${header.page} is of kind ${header.kind}`);
     this.#checkElements(bytes, header);
     const elements: LeafElement[] = [];
@@ -160,10 +160,10 @@ export class BoltReader {
     if (page < 2 || page >= pages) throw this.#corruptionError(`there is no page ${page}`);
     const firstPage = await this.#read(page * pageBytes, pageBytes);
     const header = readPageHeader(firstPage);
-    const bytes = (header.overflow + 1) * pageBytes;
-    if (header.page !== page || page + header.overflow >= pages || bytes > nodeBytesMax)
-      throw this.#corruptionError(`page ${page} has the head of page ${header.page} and ${header.overflow} more`);
-    return header.overflow === 0 ? firstPage : this.#read(page * pageBytes, bytes);
+    const bytes = (header.overflowPages + 1) * pageBytes;
+    if (header.page !== page || page + header.overflowPages >= pages || bytes > nodeBytesMax)
+      throw this.#corruptionError(`page ${page} has the head of page ${header.page} and ${header.overflowPages} more`);
+    return header.overflowPages === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }
 
   /** Reads through a read-ahead window. Each window is a new buffer, so callers can hold on to the result. */

@@ -8,7 +8,7 @@ import {
   authKeys,
   bucketNames,
   clusterVersion,
-  lease,
+  leaseCodec,
   metaKeys,
   role,
   user,
@@ -109,7 +109,7 @@ const noBytes = new Uint8Array(0);
 function leaseEntries({ lessor }: StoreState): readonly Entry[] {
   return lessor.ids().map((id) => {
     const { ttl, remainingTtl } = lessor.get(id) ?? { ttl: 0, remainingTtl: 0 };
-    return [uint64(id), lease.encode({ id, ttl, remainingTtl })];
+    return [uint64(id), leaseCodec.encode({ id, ttl, remainingTtl })];
   });
 }
 

@@ -55,7 +55,7 @@ export async function planBolt(
     const layout = planner.finish();
     const firstPage = page;
     page += layout.pages;
-    const top = layout.levels.length === 0 ? layout.pages : layout.branchPages;
+    const top = layout.branchCounts.length === 0 ? layout.pages : layout.branchPages;
     planned.push({ ...layout, name, pieces, firstPage, root: page - top });
   }
   const root = page;
@@ -85,11 +85,11 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
 function encodeReservedPages({ root, pages }: BoltPlan): Buffer {
   const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
-    writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elementCount: 0, overflow: 0 });
+    writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elementCount: 0, overflowPages: 0 });
     const meta = { pageBytes, root, freelist: 2, pages, transaction: page };
     writeMeta(target, page * pageBytes + pageHeaderBytes, meta);
   }
-  writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elementCount: 0, overflow: 0 });
+  writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elementCount: 0, overflowPages: 0 });
   return target;
 }
 
@@ -110,17 +110,17 @@ function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryBatch {
 }
 
 function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undefined> {
-  const out = new ChunkBuffer();
+  const chunkBuffer = new ChunkBuffer();
   const leaf = new Leaf(0);
   let page = bucket.firstPage;
   let nodes = new TreeLevel();
   const flushLeaf = (): Uint8Array | undefined => {
     const { bytes } = leaf;
-    const fullChunk = out.reserve(bytes);
-    const { target, offset } = out;
+    const fullChunk = chunkBuffer.reserve(bytes);
+    const { target, offset } = chunkBuffer;
     leaf.write(target, offset, page);
     nodes.add(leaf.firstKey(target, offset), page);
-    out.advance(bytes);
+    chunkBuffer.advance(bytes);
     page += bytes / pageBytes;
     leaf.clear();
     return fullChunk;
@@ -139,21 +139,21 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
   }
   const lastLeafChunk = flushLeaf();
   if (lastLeafChunk !== undefined) yield lastLeafChunk;
-  for (const branchCount of bucket.levels) {
+  for (const branchCount of bucket.branchCounts) {
     const parentLevel = new TreeLevel();
     for (let at = 0; at < branchCount; at += 1) {
       const from = Math.floor((at * nodes.length) / branchCount);
       const to = Math.floor(((at + 1) * nodes.length) / branchCount);
-      const fullChunk = out.reserve(bucket.branchPages * pageBytes);
+      const fullChunk = chunkBuffer.reserve(bucket.branchPages * pageBytes);
       if (fullChunk !== undefined) yield fullChunk;
-      writeBranch(out, nodes, { from, to, page, pages: bucket.branchPages });
-      out.advance(bucket.branchPages * pageBytes);
+      writeBranch(chunkBuffer, nodes, { from, to, page, pages: bucket.branchPages });
+      chunkBuffer.advance(bucket.branchPages * pageBytes);
       parentLevel.add(nodes.keyAt(from), page);
       page += bucket.branchPages;
     }
     nodes = parentLevel;
   }
-  const finalChunk = out.take();
+  const finalChunk = chunkBuffer.take();
   if (finalChunk !== undefined) yield finalChunk;
   if (page !== bucket.firstPage + bucket.pages)
     throw new Error(`bucket ${bucket.name} ends before page ${page}, not ${bucket.firstPage + bucket.pages}`);
@@ -174,7 +174,7 @@ function writeBranch(
   { from, to, page, pages }: Branch,
 ): void {
   const elementCount = to - from;
-  writePageHeader(target, start, { page, kind: pageKinds.branch, elementCount, overflow: pages - 1 });
+  writePageHeader(target, start, { page, kind: pageKinds.branch, elementCount, overflowPages: pages - 1 });
   let elementOffset = start + pageHeaderBytes;
   let dataOffset = elementOffset + elementCount * elementBytes;
   for (let at = from; at < to; at += 1) {
@@ -194,7 +194,7 @@ class Leaf {
   readonly #flags: number;
   readonly #packer = new LeafPacker();
   readonly #pieces: EntryBatch[] = [];
-  readonly #indexesInPiece: number[] = [];
+  readonly #indexesInBatch: number[] = [];
   readonly #keyBytes: number[] = [];
   readonly #valueBytes: number[] = [];
 
@@ -214,22 +214,22 @@ class Leaf {
   add(piece: EntryBatch, at: number, keyBytes: number, valueBytes: number): void {
     this.#packer.add(keyBytes + valueBytes);
     this.#pieces.push(piece);
-    this.#indexesInPiece.push(at);
+    this.#indexesInBatch.push(at);
     this.#keyBytes.push(keyBytes);
     this.#valueBytes.push(valueBytes);
   }
 
   clear(): void {
     this.#packer.clear();
-    for (const list of [this.#pieces, this.#indexesInPiece, this.#keyBytes, this.#valueBytes])
+    for (const list of [this.#pieces, this.#indexesInBatch, this.#keyBytes, this.#valueBytes])
       list.length = 0;
   }
 
   write(target: Buffer, start: number, page: number): void {
     const { entryCount: elementCount } = this.#packer;
     const { bytes } = this;
-    const overflow = bytes / pageBytes - 1;
-    writePageHeader(target, start, { page, kind: pageKinds.leaf, elementCount, overflow });
+    const overflowPages = bytes / pageBytes - 1;
+    writePageHeader(target, start, { page, kind: pageKinds.leaf, elementCount, overflowPages });
     let elementOffset = start + pageHeaderBytes;
     let dataOffset = elementOffset + elementCount * elementBytes;
     for (let index = 0; index < elementCount; index += 1) {
@@ -239,7 +239,7 @@ class Leaf {
       target.writeUInt32LE(dataOffset - elementOffset, elementOffset + 4);
       target.writeUInt32LE(keyBytes, elementOffset + 8);
       target.writeUInt32LE(valueBytes, elementOffset + 12);
-      this.#pieces[index]?.write(this.#indexesInPiece[index] ?? 0, target, dataOffset);
+      this.#pieces[index]?.write(this.#indexesInBatch[index] ?? 0, target, dataOffset);
       dataOffset += keyBytes + valueBytes;
       elementOffset += elementBytes;
     }

@@ -20,11 +20,11 @@ export interface StreamGrpcHandler {
    * Resolves when the stream is complete; a rejection becomes the stream's status. `input` ends
    * when the client closes its side.
    */
-  serve(input: AsyncIterable<Uint8Array>, output: Output, caller: Caller): Promise<void>;
+  serve(input: AsyncIterable<Uint8Array>, output: ByteOutput, caller: Caller): Promise<void>;
 }
 
 /** Sends messages to the client. */
-export interface Output {
+export interface ByteOutput {
   /** Queues the message without a limit. Callers that send a lot of data should check `writable` first. */
   send(message: Buffer): void;
   /** False while too much data is waiting to be sent. */

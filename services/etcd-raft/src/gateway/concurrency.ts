@@ -64,7 +64,7 @@ export function electionHandlers(server: EtcdServer): readonly GrpcHandler[] {
       return runIfKeyOwned(server, { key, revision }, { type: 'put', key, value, lease }, caller);
     }),
     unary(electionMethods.leader, async ({ name }, caller) => {
-      const { header, kv } = await oldestCandidate(server, name, caller);
+      const { header, kv } = await findOldestCandidate(server, name, caller);
       if (kv === undefined) throw invalidArgument('election: no leader');
       return { header, kv };
     }),
@@ -80,11 +80,11 @@ export function electionHandlers(server: EtcdServer): readonly GrpcHandler[] {
       }
     }),
     serverStream(observeMethod, async ({ name }, output, caller) => {
-      let lastSent: KeyValue | undefined;
+      let lastSentKv: KeyValue | undefined;
       while (!caller.signal.aborted) {
-        const { header, kv } = await oldestCandidate(server, name, caller);
-        if (kv !== undefined && !isSameVersion(kv, lastSent)) {
-          lastSent = kv;
+        const { header, kv } = await findOldestCandidate(server, name, caller);
+        if (kv !== undefined && !isSameVersion(kv, lastSentKv)) {
+          lastSentKv = kv;
           output.send({ header, kv });
           await output.drained();
         }
@@ -110,8 +110,8 @@ function invalidArgument(text: string): StoreError {
  * Checks for any difference, not for a higher revision: the next leader's key is often older than the
  * previous leader's last change.
  */
-function isSameVersion(kv: KeyValue, lastSent: KeyValue | undefined): boolean {
-  return lastSent?.modRevision === kv.modRevision && compareKeys(lastSent.key, kv.key) === 0;
+function isSameVersion(kv: KeyValue, lastSentKv: KeyValue | undefined): boolean {
+  return lastSentKv?.modRevision === kv.modRevision && compareKeys(lastSentKv.key, kv.key) === 0;
 }
 
 class NotLeading extends StoreError {
@@ -208,17 +208,17 @@ async function waitForOlder(
       },
       caller,
     );
-    const [older] = kvs;
-    if (older === undefined) return header;
+    const [olderKv] = kvs;
+    if (olderKv === undefined) return header;
     await waitForChange(
       server,
-      { key: older.key, startRevision: header.revision + 1, filters: ['noPut'] },
+      { key: olderKv.key, startRevision: header.revision + 1, filters: ['noPut'] },
       caller,
     );
   }
 }
 
-async function oldestCandidate(
+async function findOldestCandidate(
   server: EtcdServer,
   name: Uint8Array,
   caller: Caller,

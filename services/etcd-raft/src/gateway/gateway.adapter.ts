@@ -14,7 +14,7 @@ import type { Address, Identity, TlsMaterial, World } from '@kubelab/world';
 import type { Caller, EtcdServer, KnownLeader } from '../etcd-server.js';
 import { refuseAccess } from '../server/wire/access.js';
 import { extractCaller } from './caller.js';
-import type { Output, StreamGrpcHandler, UnaryGrpcHandler } from './calls.js';
+import type { ByteOutput, StreamGrpcHandler, UnaryGrpcHandler } from './calls.js';
 import { gatewayHandlers } from './index.js';
 
 /** Additional size allowed for a message beyond the largest request, as in etcd. */
@@ -89,18 +89,18 @@ type AnyCall = ServerUnaryCall<Buffer, Buffer> | ServerDuplexStream<Buffer, Buff
 const passThrough = (message: Buffer): Buffer => message;
 
 function registerUnary(grpcServer: Server, handler: UnaryGrpcHandler, context: Context): void {
-  const handle = (incoming: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
-    const { caller, over } = beginCall(handler.path, incoming, context);
-    recordMessage(handler.path, incoming.request.byteLength, caller, context);
+  const handle = (grpcCall: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
+    const { caller, cleanup } = beginCall(handler.path, grpcCall, context);
+    recordMessage(handler.path, grpcCall.request.byteLength, caller, context);
     const rejection =
       checkAccess(caller, handler.path, context) ??
-      (requiresLeader(incoming) && !context.leader.isKnown ? storeError('noLeader') : undefined);
-    (rejection === undefined ? handler.handle(incoming.request, caller) : Promise.reject(rejection))
+      (requiresLeader(grpcCall) && !context.leader.isKnown ? storeError('noLeader') : undefined);
+    (rejection === undefined ? handler.handle(grpcCall.request, caller) : Promise.reject(rejection))
       .then(
         (response) => reply(null, response),
         (error: unknown) => reply(statusOf(handler.path, error, caller, context)),
       )
-      .finally(over);
+      .finally(cleanup);
   };
   grpcServer.register(handler.path, handle, passThrough, passThrough, 'unary');
 }
@@ -110,39 +110,39 @@ function registerUnary(grpcServer: Server, handler: UnaryGrpcHandler, context: C
  * equal a bidirectional stream whose client closes its side after one message.
  */
 function registerStream(grpcServer: Server, handler: StreamGrpcHandler, context: Context): void {
-  const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
-    const { caller, over, abortCall } = beginCall(handler.path, incoming, context);
+  const handle = (grpcCall: ServerDuplexStream<Buffer, Buffer>) => {
+    const { caller, cleanup, abortCall } = beginCall(handler.path, grpcCall, context);
     recordMessage(handler.path, 0, caller, context);
     const rejection = checkAccess(caller, handler.path, context);
     if (rejection !== undefined) {
-      over();
-      incoming.emit('error', toGrpcStatus(rejection));
+      cleanup();
+      grpcCall.emit('error', toGrpcStatus(rejection));
       return;
     }
-    const output = new CallOutput(incoming, caller.signal);
-    const onClose = () => {
+    const output = new CallOutput(grpcCall, caller.signal);
+    const onAbort = () => {
       const { reason } = caller.signal;
-      if (reason instanceof StoreError) incoming.emit('error', toGrpcStatus(reason));
+      if (reason instanceof StoreError) grpcCall.emit('error', toGrpcStatus(reason));
     };
-    caller.signal.addEventListener('abort', onClose, { once: true });
-    const stopWatchingLeader = requiresLeader(incoming)
+    caller.signal.addEventListener('abort', onAbort, { once: true });
+    const stopWatchingLeader = requiresLeader(grpcCall)
       ? context.leader.whenLost(() => abortCall(storeError('noLeader')))
       : () => undefined;
     // By default the call would be destroyed when its input has been read, and
     // its status would never be sent.
-    const input = incoming.iterator({ destroyOnReturn: false });
+    const input = grpcCall.iterator({ destroyOnReturn: false });
     handler
       .serve({ [Symbol.asyncIterator]: () => input }, output, caller)
       .then(
-        () => incoming.end(),
+        () => grpcCall.end(),
         (error: unknown) => {
           // If the client has disconnected, reading fails too, and nobody can receive a status.
-          if (!caller.signal.aborted) incoming.emit('error', statusOf(handler.path, error, caller, context));
+          if (!caller.signal.aborted) grpcCall.emit('error', statusOf(handler.path, error, caller, context));
         },
       )
       .finally(() => {
         stopWatchingLeader();
-        over();
+        cleanup();
       });
   };
   grpcServer.register(handler.path, handle, passThrough, passThrough, 'bidi');
@@ -154,21 +154,21 @@ function registerStream(grpcServer: Server, handler: StreamGrpcHandler, context:
  */
 function beginCall(
   path: string,
-  incoming: AnyCall,
+  grpcCall: AnyCall,
   { shutdown, telemetry }: Context,
-): { readonly caller: Caller; readonly over: () => void; readonly abortCall: (reason: StoreError) => void } {
+): { readonly caller: Caller; readonly cleanup: () => void; readonly abortCall: (reason: StoreError) => void } {
   const callController = new AbortController();
   const abortCall = (reason: StoreError) => callController.abort(reason);
   const stop = () => abortCall(serverStopped());
-  incoming.on('cancelled', () => callController.abort());
+  grpcCall.on('cancelled', () => callController.abort());
   shutdown.signal.addEventListener('abort', stop, { once: true });
   if (shutdown.signal.aborted) stop();
-  incoming.on('error', (error: unknown) => telemetry.log.debug({ error, path }, 'a gRPC call failed'));
-  const identity = identityOf(incoming);
-  const metadata = (key: string) => firstMetadataValue(incoming.metadata, key);
+  grpcCall.on('error', (error: unknown) => telemetry.log.debug({ error, path }, 'a gRPC call failed'));
+  const identity = identityOf(grpcCall);
+  const getMetadata = (key: string) => firstMetadataValue(grpcCall.metadata, key);
   return {
-    caller: extractCaller({ metadata, identity, signal: callController.signal }),
-    over: () => shutdown.signal.removeEventListener('abort', stop),
+    caller: extractCaller({ getMetadata, identity, signal: callController.signal }),
+    cleanup: () => shutdown.signal.removeEventListener('abort', stop),
     abortCall,
   };
 }
@@ -197,8 +197,8 @@ function firstMetadataValue(metadata: Metadata, key: string): string | undefined
   return typeof value === 'string' ? value : undefined;
 }
 
-function identityOf(incoming: AnyCall): Identity | undefined {
-  const subject = incoming.getAuthContext().sslPeerCertificate?.subject;
+function identityOf(grpcCall: AnyCall): Identity | undefined {
+  const subject = grpcCall.getAuthContext().sslPeerCertificate?.subject;
   if (subject === undefined) return undefined;
   // Despite Node's types, several values of one kind are returned as a list.
   const subjectFields: Readonly<Record<string, string | readonly string[] | undefined>> = { ...subject };
@@ -230,7 +230,7 @@ function statusOf(path: string, error: unknown, caller: Caller, { telemetry, shu
   return toGrpcStatus(error);
 }
 
-class CallOutput implements Output {
+class CallOutput implements ByteOutput {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
   readonly #signal: AbortSignal;
   #queuedBytes = 0;

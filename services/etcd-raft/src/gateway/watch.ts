@@ -171,8 +171,8 @@ export class WatchSession {
   #recordProgress(id: WatchId, header: ResponseHeader | undefined): void {
     const progress = this.#progress;
     if (progress === undefined || !progress.pendingIds.delete(id)) return;
-    const lowest = progress.header?.revision ?? Number.POSITIVE_INFINITY;
-    if (header !== undefined && header.revision < lowest) progress.header = header;
+    const lowestRevision = progress.header?.revision ?? Number.POSITIVE_INFINITY;
+    if (header !== undefined && header.revision < lowestRevision) progress.header = header;
     if (progress.pendingIds.size > 0) return;
     this.#progress = undefined;
     if (progress.header !== undefined) this.#output.send({ header: progress.header, watchId: noWatchId });

@@ -71,7 +71,7 @@ export interface Backend {
   /** True while some slabs are sparsely used, so that moving bodies out of them can free memory. */
   readonly sparse: boolean;
   /** Moves a body out of a sparse slab. */
-  move(version: Version): void;
+  moveBody(version: Version): void;
   /** Compresses some of the bodies in memory. */
   packNext?(): void;
   /** Returns free space to the operating system. */

@@ -8,7 +8,7 @@ import type { Version } from './version.js';
  */
 export interface HashedVersions {
   readonly pieces: readonly (readonly Version[])[];
-  readonly kept: (version: Version) => boolean;
+  readonly isIncluded: (version: Version) => boolean;
   readonly readBody: (version: Version) => Uint8Array;
 }
 
@@ -35,12 +35,12 @@ export function createHashFilter(options: {
 /**
  * Computes the hash. Yields after each segment of the version log, so that the caller can let other work run.
  */
-export function* hashVersions({ pieces, kept, readBody }: HashedVersions): Generator<void, number, undefined> {
+export function* hashVersions({ pieces, isIncluded, readBody }: HashedVersions): Generator<void, number, undefined> {
   let crc = crc32c(Buffer.from('key'));
   let scratch = Buffer.allocUnsafe(4096);
   for (const piece of pieces) {
     for (const version of piece) {
-      if (!kept(version)) continue;
+      if (!isIncluded(version)) continue;
       const keyBytes = revisionKeyBytes(version);
       const entryBytes = keyBytes + keyValueBytes(version);
       if (scratch.byteLength < entryBytes) scratch = Buffer.allocUnsafe(2 * entryBytes);

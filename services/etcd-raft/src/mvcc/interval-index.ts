@@ -7,7 +7,7 @@ export interface Interval {
 }
 
 /** Sorts after every key name, because a KeyName has one character of at most 0xff per byte. */
-const noEnd = '\u0100';
+const unboundedEnd = '\u0100';
 
 /**
  * Finds all key ranges that contain a given key, in O(log n + found). It is an augmented tree in a sorted
@@ -51,7 +51,7 @@ export class IntervalIndex<T extends Interval> {
     if (from >= to) return '';
     const middle = (from + to) >> 1;
     const interval = this.#sorted[middle];
-    let max = interval === undefined ? '' : (interval.high ?? noEnd);
+    let max = interval === undefined ? '' : (interval.high ?? unboundedEnd);
     for (const high of [this.#computeMaxHigh(from, middle), this.#computeMaxHigh(middle + 1, to)])
       if (high > max) max = high;
     this.#maxHigh[middle] = max;
@@ -65,7 +65,7 @@ export class IntervalIndex<T extends Interval> {
     if (interval === undefined || (this.#maxHigh[middle] ?? '') <= name) return;
     this.#visit(name, from, middle, visitor);
     if (interval.low > name) return;
-    if ((interval.high ?? noEnd) > name) visitor(interval);
+    if ((interval.high ?? unboundedEnd) > name) visitor(interval);
     this.#visit(name, middle + 1, to, visitor);
   }
 }

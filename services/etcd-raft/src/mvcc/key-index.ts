@@ -10,11 +10,11 @@ export const now = Number.POSITIVE_INFINITY;
 /** A key's versions, oldest first. Most keys have only one, which needs no list. */
 type Versions = Version | Version[];
 
-/** Parallel lists, in the byte order of names. `live` is the number of keys that currently exist. */
+/** Parallel lists, in the byte order of names. `liveCount` is the number of keys that currently exist. */
 interface Leaf {
   readonly names: KeyName[];
   readonly versions: Versions[];
-  live: number;
+  liveCount: number;
 }
 
 /** The key names in [low, high). The range is unbounded if `high` is undefined. */
@@ -60,7 +60,7 @@ export class KeyIndex {
     const leafIndex = this.#leafIndexOf(version.name);
     const leaf = this.#leaves[leafIndex];
     if (leaf === undefined) {
-      this.#leaves.push({ names: [version.name], versions: [version], live: version.deleted ? 0 : 1 });
+      this.#leaves.push({ names: [version.name], versions: [version], liveCount: version.deleted ? 0 : 1 });
       this.#firstNames.push(version.name);
       this.#keyCount += 1;
       return;
@@ -70,7 +70,7 @@ export class KeyIndex {
     if (versions === undefined || leaf.names[position] !== version.name) {
       leaf.names.splice(position, 0, version.name);
       leaf.versions.splice(position, 0, version);
-      leaf.live += version.deleted ? 0 : 1;
+      leaf.liveCount += version.deleted ? 0 : 1;
       this.#keyCount += 1;
       if (position === 0) this.#firstNames[leafIndex] = version.name;
       if (leaf.names.length > leafLengthMax) this.#split(leafIndex, leaf, position);
@@ -78,7 +78,7 @@ export class KeyIndex {
     }
     const previousVersion = newestOf(versions);
     previousVersion.supersededAt = version.main;
-    leaf.live += (version.deleted ? 0 : 1) - (previousVersion.deleted ? 0 : 1);
+    leaf.liveCount += (version.deleted ? 0 : 1) - (previousVersion.deleted ? 0 : 1);
     if (Array.isArray(versions)) versions.push(version);
     else leaf.versions[position] = [versions, version];
   }
@@ -145,7 +145,7 @@ export class KeyIndex {
       if (leaf === undefined) break;
       const start = leafIndex === firstLeafIndex ? lowerBound(leaf.names, low) : 0;
       const end = this.#endIndexIn(leafIndex, leaf, high);
-      if (start === 0 && end === leaf.names.length) count += leaf.live;
+      if (start === 0 && end === leaf.names.length) count += leaf.liveCount;
       else
         for (let position = start; position < end; position += 1)
           if (liveVersion(leaf.versions[position], now) !== undefined) count += 1;
@@ -167,9 +167,9 @@ export class KeyIndex {
       return;
     }
     const retainedVersions = versions.filter((version) => !version.isCompactedAt(revision));
-    const [only] = retainedVersions;
-    if (only === undefined) this.#remove(leafIndex, leaf, position);
-    else leaf.versions[position] = retainedVersions.length === 1 ? only : retainedVersions;
+    const [oldestVersion] = retainedVersions;
+    if (oldestVersion === undefined) this.#remove(leafIndex, leaf, position);
+    else leaf.versions[position] = retainedVersions.length === 1 ? oldestVersion : retainedVersions;
   }
 
   clear(): void {
@@ -213,13 +213,13 @@ export class KeyIndex {
     const middle = isAppend ? leaf.names.length - 1 : leaf.names.length >> 1;
     const names = leaf.names.splice(middle);
     const versions = leaf.versions.splice(middle);
-    const live = countLive(versions);
-    leaf.live -= live;
-    this.#leaves.splice(leafIndex + 1, 0, { names, versions, live });
+    const liveCount = countLive(versions);
+    leaf.liveCount -= liveCount;
+    this.#leaves.splice(leafIndex + 1, 0, { names, versions, liveCount });
     this.#firstNames.splice(leafIndex + 1, 0, names[0] ?? '');
   }
 
-  /** Only deleted keys are removed, so `live` does not change. */
+  /** Only deleted keys are removed, so `liveCount` does not change. */
   #remove(leafIndex: number, leaf: Leaf, position: number): void {
     leaf.names.splice(position, 1);
     leaf.versions.splice(position, 1);
@@ -240,16 +240,16 @@ export class KeyIndex {
     if ((previousLeaf.names.length + leaf.names.length) * 2 > leafLengthMax) return;
     previousLeaf.names.push(...leaf.names);
     previousLeaf.versions.push(...leaf.versions);
-    previousLeaf.live += leaf.live;
+    previousLeaf.liveCount += leaf.liveCount;
     this.#leaves.splice(leafIndex, 1);
     this.#firstNames.splice(leafIndex, 1);
   }
 }
 
 function countLive(versionsByKey: readonly Versions[]): number {
-  let live = 0;
-  for (const versions of versionsByKey) if (!newestOf(versions).deleted) live += 1;
-  return live;
+  let liveCount = 0;
+  for (const versions of versionsByKey) if (!newestOf(versions).deleted) liveCount += 1;
+  return liveCount;
 }
 
 function newestOf(versions: Versions): Version {

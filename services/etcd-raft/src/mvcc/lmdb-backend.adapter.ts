@@ -97,7 +97,7 @@ export class LmdbBackend implements Backend {
   #writing: Promise<void> | undefined;
   #writingBytes = 0;
   #writeTimer: NodeJS.Timeout | undefined;
-  #lastWriteMs = Number.NEGATIVE_INFINITY;
+  #lastWriteAtMs = Number.NEGATIVE_INFINITY;
   /** Bodies that are durable but still in memory, oldest first. */
   readonly #cachedBatches: { readonly versions: readonly Version[]; readonly bytes: number }[] = [];
   #cachedBytes = 0;
@@ -142,8 +142,8 @@ export class LmdbBackend implements Backend {
     }
     const state = decodeState(this.#path, bytes);
     for (const { value } of this.#database.getRange({ start: metaStart, end: versionsStart })) {
-      const length = value.readUInt32BE(0);
-      this.meta.put(value.toString('utf8', 4, 4 + length), value.subarray(4 + length));
+      const keyLength = value.readUInt32BE(0);
+      this.meta.put(value.toString('utf8', 4, 4 + keyLength), value.subarray(4 + keyLength));
     }
     this.meta.takeDirty();
     this.#durableIndex = state.appliedIndex;
@@ -224,7 +224,7 @@ export class LmdbBackend implements Backend {
   /** Bodies in memory are a first-in, first-out cache, so slabs do not stay sparse for long. */
   readonly sparse = false;
 
-  move(_version: Version): void {
+  moveBody(_version: Version): void {
     // See `sparse`.
   }
 
@@ -269,7 +269,7 @@ export class LmdbBackend implements Backend {
     if (this.#writing !== undefined || nextBatch === undefined || this.#failure !== undefined) return;
     if (nextBatch.bytes >= batchBytesMax) this.#writeNextBatch();
     else if (this.#writeTimer === undefined) {
-      const delayMs = this.#lastWriteMs + this.#writeIntervalMs - performance.now();
+      const delayMs = this.#lastWriteAtMs + this.#writeIntervalMs - performance.now();
       this.#writeTimer = setTimeout(() => this.#writeNextBatch(), Math.max(0, delayMs));
     }
   }
@@ -282,7 +282,7 @@ export class LmdbBackend implements Backend {
     if (batch === undefined) return;
     this.#queuedBytes -= batch.bytes;
     this.#writingBytes = batch.bytes;
-    this.#lastWriteMs = performance.now();
+    this.#lastWriteAtMs = performance.now();
     this.#writing = this.#writeBatch(batch)
       .catch((error: unknown) => {
         this.#failure = error ?? new Error('unknown');
@@ -332,7 +332,7 @@ export class LmdbBackend implements Backend {
       for (const version of removed) database.remove(versionKey(version));
       for (const [key, value] of meta)
         if (value === undefined) database.remove(metaKey(key));
-        else database.put(metaKey(key), metaRecord(key, value));
+        else database.put(metaKey(key), encodeMetaRecord(key, value));
       if (state?.value !== undefined) database.put(stateKey, encodeState(state.value));
       else if (state !== undefined) database.remove(stateKey);
     });
@@ -345,10 +345,10 @@ export class LmdbBackend implements Backend {
     this.#cachedBatches.push({ versions: [...addedVersions], bytes });
     this.#cachedBytes += bytes;
     while (this.#cachedBytes > this.#cacheBytesMax) {
-      const oldest = this.#cachedBatches.shift();
-      if (oldest === undefined) return;
-      this.#cachedBytes -= oldest.bytes;
-      for (const version of oldest.versions) {
+      const oldestBatch = this.#cachedBatches.shift();
+      if (oldestBatch === undefined) return;
+      this.#cachedBytes -= oldestBatch.bytes;
+      for (const version of oldestBatch.versions) {
         if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
         version.slab = undefined;
       }
@@ -437,11 +437,11 @@ function metaKey(key: string): Buffer {
   return Buffer.concat([metaStart, createHash('sha256').update(key).digest().subarray(0, 16)]);
 }
 
-function metaRecord(key: string, value: Uint8Array): Buffer {
+function encodeMetaRecord(key: string, value: Uint8Array): Buffer {
   const name = Buffer.from(key);
-  const length = Buffer.allocUnsafe(4);
-  length.writeUInt32BE(name.byteLength);
-  return Buffer.concat([length, name, value]);
+  const keyLength = Buffer.allocUnsafe(4);
+  keyLength.writeUInt32BE(name.byteLength);
+  return Buffer.concat([keyLength, name, value]);
 }
 
 interface FileBytes {

@@ -24,7 +24,7 @@ export class MemoryBackend implements Backend {
   }
 
   get bytesInUse(): number {
-    return this.#arena.live + this.#versions * versionOverheadBytes + this.meta.bytes;
+    return this.#arena.liveBytes + this.#versions * versionOverheadBytes + this.meta.bytes;
   }
 
   get sparse(): boolean {
@@ -66,7 +66,7 @@ export class MemoryBackend implements Backend {
     this.#versions = 0;
   }
 
-  move(version: Version): void {
+  moveBody(version: Version): void {
     this.#arena.move(version);
   }
 

@@ -68,8 +68,8 @@ export class MvccStore {
   /** The state that transactions read and write. */
   readonly #txnTarget: TxnTarget;
   readonly #txnReader: TxnReader;
-  readonly #index = new KeyIndex();
-  readonly #log = new VersionLog();
+  readonly #keyIndex = new KeyIndex();
+  readonly #versionLog = new VersionLog();
   #revision: number;
   #compactRevision: number;
   #appliedIndex: number;
@@ -84,14 +84,14 @@ export class MvccStore {
     this.#readers = new Readers(options.timers);
     this.#sweeper = new Sweeper({
       backend: this.#backend,
-      index: this.#index,
-      log: this.#log,
+      index: this.#keyIndex,
+      log: this.#versionLog,
       readers: this.#readers,
       isPaused: () => this.#isClosed || this.#restoring,
     });
     this.#txnTarget = {
-      currentVersion: (name) => this.#index.versionAt(name, now),
-      visit: (range, visitor) => this.#index.visit(range, now, visitor),
+      currentVersion: (name) => this.#keyIndex.versionAt(name, now),
+      visit: (range, visitor) => this.#keyIndex.visit(range, now, visitor),
       toKv: this.#toKv,
       leases: options.leases,
       write: (version, parts) => {
@@ -109,8 +109,8 @@ export class MvccStore {
       source: {
         revision: () => this.#revision,
         compactRevision: () => this.#compactRevision,
-        visit: (from, visitor) => this.#log.visit(from, visitor),
-        versionsOf: (name) => this.#index.versionsOf(name),
+        visit: (from, visitor) => this.#versionLog.visit(from, visitor),
+        versionsOf: (name) => this.#keyIndex.versionsOf(name),
         toEvent: this.#toEvent,
       },
       header: options.header,
@@ -158,7 +158,7 @@ export class MvccStore {
 
   /** The numbers of stored keys and versions, including deleted keys. */
   get counts(): { readonly keys: number; readonly versions: number } {
-    return { keys: this.#index.size, versions: this.#log.length };
+    return { keys: this.#keyIndex.size, versions: this.#versionLog.length };
   }
 
   /**
@@ -205,7 +205,7 @@ export class MvccStore {
 
   /** Resolves when the space of all compactions up to the last commit() is free. */
   physicallyCompacted(): Promise<void> {
-    return this.#sweeper.idle();
+    return this.#sweeper.waitUntilIdle();
   }
 
   /** Compresses about 1 MiB of the bodies in memory. Call it periodically. */
@@ -232,7 +232,7 @@ export class MvccStore {
     const events: StoreEvent[] = [];
     const bounds = nameBounds(range);
     let through = this.#revision;
-    this.#log.visit(from, (version) => {
+    this.#versionLog.visit(from, (version) => {
       if (events.length >= eventsMax && (events.at(-1)?.kv.modRevision ?? 0) < version.main) {
         through = version.main - 1;
         return false;
@@ -249,7 +249,7 @@ export class MvccStore {
    * first loads the leases themselves.
    */
   attachLeases(): void {
-    for (const piece of this.#log.pieces())
+    for (const piece of this.#versionLog.pieces())
       for (const { name, lease, supersededAt } of piece)
         if (lease !== 0n && supersededAt === 0) this.#leases.attach(Buffer.from(name, 'latin1'), lease);
   }
@@ -268,7 +268,7 @@ export class MvccStore {
    */
   snapshot(options?: SnapshotOptions): IterableIterator<Uint8Array> {
     const readBody = (version: Version) => this.#readBody(version);
-    const parts = { state: this.#currentState(), meta: this.meta.entries(''), pieces: this.#log.pieces() };
+    const parts = { state: this.#currentState(), meta: this.meta.entries(''), pieces: this.#versionLog.pieces() };
     const chunks = writeSnapshot(parts, readBody, options);
     return this.#readers.holdWhileIterating(chunks);
   }
@@ -285,7 +285,7 @@ export class MvccStore {
       if (generation !== this.#readers.generation) throw storeError('unavailable');
       return this.#readBody(version);
     };
-    return { state: this.#currentState(), pieces: this.#log.pieces(), readBody, release };
+    return { state: this.#currentState(), pieces: this.#versionLog.pieces(), readBody, release };
   }
 
   /**
@@ -301,7 +301,7 @@ export class MvccStore {
     this.#clear();
     const { meta } = this;
     const restored = await readSnapshot(chunks, {
-      meta: (key, value) => meta.put(key, value),
+      addMeta: (key, value) => meta.put(key, value),
       version: (version, body) => {
         this.#backend.add(version, [body]);
         this.#addToIndexAndLog(version);
@@ -331,7 +331,7 @@ export class MvccStore {
     this.#throwIfRestoring();
     const { hashInput, result } = this.#prepareHash(this.#revision);
     const meta = this.meta.entries('');
-    const hash = hashMeta(await this.#readers.inPieces(hashVersions(hashInput)), meta);
+    const hash = hashMeta(await this.#readers.runInSteps(hashVersions(hashInput)), meta);
     return { ...result, hash };
   }
 
@@ -343,7 +343,7 @@ export class MvccStore {
     const error = this.#checkNotRestoring() ?? this.#checkRevision(revision);
     if (error !== undefined) return error;
     const { hashInput, result } = this.#prepareHash(revision === 0 ? this.#revision : revision);
-    return { ...result, hash: await this.#readers.inPieces(hashVersions(hashInput)) };
+    return { ...result, hash: await this.#readers.runInSteps(hashVersions(hashInput)) };
   }
 
   /** A synchronous hash(), for simulations that compare members at each step. */
@@ -355,7 +355,7 @@ export class MvccStore {
   /** Moves bodies out of sparse memory, and lets the backend free space. */
   async defragment(): Promise<void> {
     await this.physicallyCompacted();
-    await this.#sweeper.moveSparse();
+    await this.#sweeper.drainSparseSlabs();
     await this.#backend.defragment();
   }
 
@@ -369,13 +369,13 @@ export class MvccStore {
   }
 
   #addToIndexAndLog(version: Version): void {
-    this.#index.add(version);
-    this.#log.push(version);
+    this.#keyIndex.add(version);
+    this.#versionLog.push(version);
   }
 
   #readRange(request: RangeRequest): RangeResult {
     const { revision = 0 } = request;
-    return readRange(this.#index, request, revision <= 0 ? now : revision, this.#toKv);
+    return readRange(this.#keyIndex, request, revision <= 0 ? now : revision, this.#toKv);
   }
 
   #checkNotRestoring(): StoreError | undefined {
@@ -422,14 +422,14 @@ export class MvccStore {
   /** `prevKv` is omitted if a compaction removed it. */
   readonly #toEvent = (version: Version, prevKv: boolean): StoreEvent => {
     const type = version.deleted ? 'delete' : 'put';
-    const previousVersion = prevKv ? this.#index.versionAt(version.name, version.main - 1) : undefined;
+    const previousVersion = prevKv ? this.#keyIndex.versionAt(version.name, version.main - 1) : undefined;
     const kv = this.#toKv(version);
     return previousVersion === undefined ? { type, kv } : { type, kv, prevKv: this.#toKv(previousVersion) };
   };
 
   #clear(): void {
-    this.#index.clear();
-    this.#log.clear();
+    this.#keyIndex.clear();
+    this.#versionLog.clear();
     this.#backend.clear();
   }
 
@@ -438,8 +438,8 @@ export class MvccStore {
     readonly result: Omit<HashResult, 'hash'>;
   } {
     const compactRevision = this.#compactRevision;
-    const kept = createHashFilter({ revision, compactRevision, isEmpty: !this.#index.hasKeysAt(revision) });
-    const hashInput = { pieces: this.#log.pieces(), kept, readBody: (version: Version) => this.#readBody(version) };
+    const isIncluded = createHashFilter({ revision, compactRevision, isEmpty: !this.#keyIndex.hasKeysAt(revision) });
+    const hashInput = { pieces: this.#versionLog.pieces(), isIncluded, readBody: (version: Version) => this.#readBody(version) };
     return { hashInput, result: { revision, compactRevision } };
   }
 }

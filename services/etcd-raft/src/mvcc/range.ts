@@ -36,9 +36,9 @@ export function readRange(
     return matches.length < readMax;
   });
   const count = matches.length < readMax ? visited : index.count(range, revision);
-  const ordered = inKeyOrder ? matches : sorted(matches, request, toKv);
+  const sortedMatches = inKeyOrder ? matches : sorted(matches, request, toKv);
   const kvs: KeyValue[] = [];
-  for (const version of ordered) {
+  for (const version of sortedMatches) {
     if (kvs.length >= limit) break;
     kvs.push(request.keysOnly === true ? withoutValue(toKv(version)) : toKv(version));
   }

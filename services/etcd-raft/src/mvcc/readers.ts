@@ -55,7 +55,7 @@ export class Readers {
    * Runs one step of the generator per turn of the event loop. Rejects with `unavailable` if the state is
    * replaced meanwhile.
    */
-  async inPieces<T>(work: Generator<void, T, undefined>): Promise<T> {
+  async runInSteps<T>(work: Generator<void, T, undefined>): Promise<T> {
     const generation = this.#generation;
     const release = this.hold();
     try {

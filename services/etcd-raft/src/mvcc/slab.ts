@@ -26,9 +26,9 @@ export class Slab {
   readonly size: number;
   used = 0;
   /** The part of `used` that versions still refer to. */
-  live = 0;
+  liveBytes = 0;
   #content: Uint8Array | PackedBytes;
-  #mayPack: boolean;
+  #mayCompress: boolean;
   /**
    * The decompressed copy. It is held while the slab is read, so that it is not garbage collected and
    * decompressed again and again.
@@ -39,7 +39,7 @@ export class Slab {
   constructor(size: number) {
     this.size = size;
     this.#content = Buffer.allocUnsafeSlow(size);
-    this.#mayPack = size > sharedBodyBytesMax;
+    this.#mayCompress = size > sharedBodyBytesMax;
   }
 
   get bytes(): Uint8Array {
@@ -64,8 +64,8 @@ export class Slab {
    * already tried.
    */
   pack(): boolean {
-    if (!this.#mayPack) return false;
-    this.#mayPack = false;
+    if (!this.#mayCompress) return false;
+    this.#mayCompress = false;
     const packed = new PackedBytes(this.bytes.subarray(0, this.used));
     if (2 * packed.packedLength <= this.size) this.#content = packed;
     return true;
@@ -87,15 +87,15 @@ export class Arena {
   readonly #slabs = new Set<Slab>();
   #currentSlab: Slab | undefined;
   #bytes = 0;
-  #live = 0;
+  #liveBytes = 0;
 
   /** Size of all slabs, as if none were compressed. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  get live(): number {
-    return this.#live;
+  get liveBytes(): number {
+    return this.#liveBytes;
   }
 
   /** Copies the parts into a slab and stores their position in `location`. */
@@ -110,20 +110,20 @@ export class Arena {
       offset += part.byteLength;
     }
     slab.used = offset;
-    slab.live += bodyLength;
-    this.#live += bodyLength;
+    slab.liveBytes += bodyLength;
+    this.#liveBytes += bodyLength;
   }
 
   /** Marks the bytes of a body as unused. The slab is freed if nothing else is in it. */
   free(slab: Slab, bytes: number): void {
-    slab.live -= bytes;
-    this.#live -= bytes;
-    if (slab.live === 0 && slab !== this.#currentSlab) this.#releaseSlab(slab);
+    slab.liveBytes -= bytes;
+    this.#liveBytes -= bytes;
+    if (slab.liveBytes === 0 && slab !== this.#currentSlab) this.#releaseSlab(slab);
   }
 
   /** Less than half of the slab is in use, so moving the rest costs less memory than it frees. */
   isSparse(slab: Slab): boolean {
-    return slab !== this.#currentSlab && slab.live * 2 < slab.size;
+    return slab !== this.#currentSlab && slab.liveBytes * 2 < slab.size;
   }
 
   get hasSparseSlabs(): boolean {
@@ -149,7 +149,7 @@ export class Arena {
     this.#slabs.clear();
     this.#currentSlab = undefined;
     this.#bytes = 0;
-    this.#live = 0;
+    this.#liveBytes = 0;
   }
 
   #slabWithRoom(bytes: number): Slab {
@@ -158,7 +158,7 @@ export class Arena {
     if (bytes > sharedBodyBytesMax) return this.#allocateSlab(bytes);
     const nextSize = Math.max(slabBytesMin, 2 * (currentSlab?.size ?? 0), 2 * bytes);
     this.#currentSlab = this.#allocateSlab(Math.min(slabBytesMax, nextSize));
-    if (currentSlab !== undefined && currentSlab.live === 0) this.#releaseSlab(currentSlab);
+    if (currentSlab !== undefined && currentSlab.liveBytes === 0) this.#releaseSlab(currentSlab);
     return this.#currentSlab;
   }
 

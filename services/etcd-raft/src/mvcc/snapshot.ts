@@ -23,7 +23,7 @@ const frameHeaderBytes = 9;
  */
 const payloadBytesMax = 64 * 1024 * 1024;
 
-const kinds = { state: 1, meta: 2, versions: 3, end: 4 } as const;
+const frameKinds = { state: 1, meta: 2, versions: 3, end: 4 } as const;
 
 export interface SnapshotParts {
   readonly state: BackendState;
@@ -59,9 +59,9 @@ export function* writeSnapshot(
   yield Buffer.concat([
     magic,
     Buffer.of(formatVersion),
-    buildFrame(kinds.state, encodeDoubles(revision, compactRevision, appliedIndex)),
+    buildFrame(frameKinds.state, encodeDoubles(revision, compactRevision, appliedIndex)),
   ]);
-  for (const [key, value] of meta) yield buildFrame(kinds.meta, metaPayload(key, value));
+  for (const [key, value] of meta) yield buildFrame(frameKinds.meta, encodeMeta(key, value));
   let versions = 0;
   let framed = Buffer.alloc(0);
   let used = frameHeaderBytes;
@@ -70,7 +70,7 @@ export function* writeSnapshot(
       if (version.isCompactedAt(compactRevision)) continue;
       const bytes = recordBytes(version);
       if (used + 4 + bytes > framed.byteLength) {
-        if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
+        if (used > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, used));
         const size = frameHeaderBytes + Math.max(chunkBytes, 4 + bytes);
         if (!reusesMemory || size !== framed.byteLength) framed = Buffer.allocUnsafeSlow(size);
         used = frameHeaderBytes;
@@ -80,10 +80,10 @@ export function* writeSnapshot(
       used += 4 + bytes;
       versions += 1;
     }
-  if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
+  if (used > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, used));
   const crcBytes = Buffer.alloc(4);
   crcBytes.writeUInt32BE(crc);
-  yield buildFrame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), crcBytes]));
+  yield buildFrame(frameKinds.end, Buffer.concat([encodeDoubles(meta.length, versions), crcBytes]));
 }
 
 function encodeDoubles(...values: readonly number[]): Buffer {
@@ -92,7 +92,7 @@ function encodeDoubles(...values: readonly number[]): Buffer {
   return bytes;
 }
 
-function metaPayload(key: string, value: Uint8Array): Buffer {
+function encodeMeta(key: string, value: Uint8Array): Buffer {
   const name = Buffer.from(key);
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32BE(name.byteLength);
@@ -100,7 +100,7 @@ function metaPayload(key: string, value: Uint8Array): Buffer {
 }
 
 export interface SnapshotTarget {
-  meta(key: string, value: Uint8Array): void;
+  addMeta(key: string, value: Uint8Array): void;
   /** `body` is a view of the reader's buffer, so the target must copy it. */
   version(version: Version, body: Uint8Array): void;
   /** Called after each frame, which has about 256 KiB. */
@@ -124,8 +124,8 @@ export async function readSnapshot(
   let unreadBytes: Buffer = Buffer.alloc(0);
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    const joined: Buffer = unreadBytes.byteLength === 0 ? bytes : Buffer.concat([unreadBytes, bytes]);
-    unreadBytes = joined.subarray(await reader.read(joined));
+    const buffer: Buffer = unreadBytes.byteLength === 0 ? bytes : Buffer.concat([unreadBytes, bytes]);
+    unreadBytes = buffer.subarray(await reader.read(buffer));
   }
   if (unreadBytes.byteLength > 0) throw new SnapshotError('the snapshot ends within a frame');
   return reader.finish();
@@ -137,7 +137,7 @@ class SnapshotReader {
   #state: BackendState | undefined;
   #hasReadEnd = false;
   #crc = 0;
-  #metas = 0;
+  #metaCount = 0;
   #versions = 0;
   #lastRevision = { main: 0, sub: 0 };
 
@@ -182,13 +182,13 @@ class SnapshotReader {
 
   #readFrame(kind: number, payload: Buffer): void {
     if (this.#hasReadEnd) throw new SnapshotError('the snapshot has data after its end');
-    if ((kind === kinds.state) !== (this.#state === undefined))
+    if ((kind === frameKinds.state) !== (this.#state === undefined))
       throw new SnapshotError('the snapshot has no single state frame');
     try {
-      if (kind === kinds.state) this.#state = readState(payload);
-      else if (kind === kinds.meta) this.#readMeta(payload);
-      else if (kind === kinds.versions) this.#readRecords(payload);
-      else if (kind === kinds.end) this.#readEnd(payload);
+      if (kind === frameKinds.state) this.#state = readState(payload);
+      else if (kind === frameKinds.meta) this.#readMeta(payload);
+      else if (kind === frameKinds.versions) this.#readRecords(payload);
+      else if (kind === frameKinds.end) this.#readEnd(payload);
       else throw new SnapshotError(`a frame of unknown kind ${kind}`);
     } catch (error) {
       if (error instanceof RangeError) throw new SnapshotError('a frame is too short', { cause: error });
@@ -199,8 +199,8 @@ class SnapshotReader {
   #readMeta(payload: Buffer): void {
     const length = payload.readUInt32BE(0);
     if (4 + length > payload.byteLength) throw new SnapshotError('a meta frame is too short');
-    this.#target.meta(payload.toString('utf8', 4, 4 + length), payload.subarray(4 + length));
-    this.#metas += 1;
+    this.#target.addMeta(payload.toString('utf8', 4, 4 + length), payload.subarray(4 + length));
+    this.#metaCount += 1;
   }
 
   #readRecords(payload: Buffer): void {
@@ -220,7 +220,7 @@ class SnapshotReader {
   }
 
   #readEnd(payload: Buffer): void {
-    if (payload.readDoubleBE(0) !== this.#metas || payload.readDoubleBE(8) !== this.#versions)
+    if (payload.readDoubleBE(0) !== this.#metaCount || payload.readDoubleBE(8) !== this.#versions)
       throw new SnapshotError('the snapshot lacks frames');
     if (payload.readUInt32BE(16) !== this.#crc)
       throw new SnapshotError('the snapshot contains foreign frames');

@@ -45,7 +45,7 @@ export class Sweeper {
     this.#freedRevision = compactRevision;
   }
 
-  async idle(): Promise<void> {
+  async waitUntilIdle(): Promise<void> {
     while (this.#activeSweep !== undefined) await this.#activeSweep;
   }
 
@@ -64,20 +64,20 @@ export class Sweeper {
       for (const name of new Set(step.value.map((version) => version.name))) index.compact(name, through);
       await readers.nextTurn();
     }
-    await this.moveSparse();
+    await this.drainSparseSlabs();
     this.#freedRevision = through;
   }
 
   /**
    * Moves the remaining keys and values out of mostly empty memory slabs, so that those slabs can be freed.
    */
-  async moveSparse(): Promise<void> {
+  async drainSparseSlabs(): Promise<void> {
     const { backend, log, readers } = this.#dependencies;
     const { generation } = readers;
     if (!backend.sparse) return;
     for (const piece of log.pieces()) {
       if (generation !== readers.generation) return;
-      for (const version of piece) backend.move(version);
+      for (const version of piece) backend.moveBody(version);
       await readers.nextTurn();
     }
   }

@@ -45,12 +45,12 @@ export function validateRange(request: RangeRequest): StoreError | undefined {
  */
 function validateLevel(request: TxnRequest, operationsMax: number): StoreError | undefined {
   const { compare, success, failure } = request;
-  const operations = Math.max(compare.length, success.length, failure.length);
-  if (operations > operationsMax) return storeError('tooManyOperations');
+  const operationCount = Math.max(compare.length, success.length, failure.length);
+  if (operationCount > operationsMax) return storeError('tooManyOperations');
   if (compare.some((comparison) => comparison.key.byteLength === 0))
     return invalidArgument('key is not provided');
   for (const operation of [...success, ...failure]) {
-    const error = validateOperation(operation, operationsMax - operations);
+    const error = validateOperation(operation, operationsMax - operationCount);
     if (error !== undefined) return error;
   }
   return undefined;
@@ -106,15 +106,15 @@ function collectChanges(branch: readonly Operation[]): Changes | undefined {
     operation.type === 'deleteRange' && !isOpenEnded(operation) ? [operation] : [],
   );
   const isDeleted = (put: PutOperation) => deletes.some((range) => inRange(put.key, range));
-  for (const nested of branch) {
-    if (nested.type !== 'txn') continue;
-    const onSuccess = collectChanges(nested.success);
-    const onFailure = collectChanges(nested.failure);
-    if (onSuccess === undefined || onFailure === undefined) return undefined;
-    for (const [name, put] of onSuccess.puts) if (puts.has(name) || isDeleted(put)) return undefined;
-    for (const [name, put] of onFailure.puts) if (puts.has(name) || isDeleted(put)) return undefined;
-    for (const [name, put] of [...onSuccess.puts, ...onFailure.puts]) puts.set(name, put);
-    deletes.push(...onSuccess.deletes, ...onFailure.deletes);
+  for (const nestedTxn of branch) {
+    if (nestedTxn.type !== 'txn') continue;
+    const successChanges = collectChanges(nestedTxn.success);
+    const failureChanges = collectChanges(nestedTxn.failure);
+    if (successChanges === undefined || failureChanges === undefined) return undefined;
+    for (const [name, put] of successChanges.puts) if (puts.has(name) || isDeleted(put)) return undefined;
+    for (const [name, put] of failureChanges.puts) if (puts.has(name) || isDeleted(put)) return undefined;
+    for (const [name, put] of [...successChanges.puts, ...failureChanges.puts]) puts.set(name, put);
+    deletes.push(...successChanges.deletes, ...failureChanges.deletes);
   }
   for (const put of branch) {
     if (put.type !== 'put') continue;

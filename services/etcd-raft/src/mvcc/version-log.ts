@@ -64,7 +64,7 @@ export class VersionLog {
         yield droppedVersions;
       }
     } finally {
-      this.#merge();
+      this.#mergeChunks();
     }
   }
 
@@ -77,16 +77,16 @@ export class VersionLog {
    * Merges neighbours that fit into one chunk and removes empty chunks. Otherwise
    * compaction would leave many tiny ones.
    */
-  #merge(): void {
-    const merged: Version[][] = [];
+  #mergeChunks(): void {
+    const mergedChunks: Version[][] = [];
     for (const chunk of this.#chunks) {
-      const lastChunk = merged.at(-1);
+      const lastChunk = mergedChunks.at(-1);
       // Create a new list, because readers may still hold the old chunks.
       if (lastChunk !== undefined && lastChunk.length + chunk.length <= chunkLength)
-        merged[merged.length - 1] = [...lastChunk, ...chunk];
-      else if (chunk.length > 0) merged.push(chunk);
+        mergedChunks[mergedChunks.length - 1] = [...lastChunk, ...chunk];
+      else if (chunk.length > 0) mergedChunks.push(chunk);
     }
-    this.#chunks = merged;
+    this.#chunks = mergedChunks;
   }
 
   /**
@@ -98,14 +98,14 @@ export class VersionLog {
     let high = this.#chunks.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      const lastRevision = this.#lastMainUpTo(middle);
+      const lastRevision = this.#lastRevisionUpTo(middle);
       if (lastRevision < fromRevision) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
-  #lastMainUpTo(chunkIndex: number): number {
+  #lastRevisionUpTo(chunkIndex: number): number {
     for (let index = chunkIndex; index >= 0; index -= 1) {
       const lastVersion = this.#chunks[index]?.at(-1);
       if (lastVersion !== undefined) return lastVersion.main;
@@ -114,12 +114,12 @@ export class VersionLog {
   }
 }
 
-function lowerBound(versions: readonly Version[], main: number): number {
+function lowerBound(versions: readonly Version[], revision: number): number {
   let low = 0;
   let high = versions.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if ((versions[middle]?.main ?? 0) < main) low = middle + 1;
+    if ((versions[middle]?.main ?? 0) < revision) low = middle + 1;
     else high = middle;
   }
   return low;

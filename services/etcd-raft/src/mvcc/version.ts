@@ -87,15 +87,15 @@ const noValue = new Uint8Array(0);
  */
 export function toKeyValue(version: Version, body: Uint8Array, offset: number): KeyValue {
   const { buffer } = body;
-  const keyAt = body.byteOffset + offset;
+  const keyOffset = body.byteOffset + offset;
   const keyLength = version.name.length;
-  const key = new Uint8Array(buffer, keyAt, keyLength);
+  const key = new Uint8Array(buffer, keyOffset, keyLength);
   const { valueLength, traceLength } = version;
-  const value = valueLength === 0 ? noValue : new Uint8Array(buffer, keyAt + keyLength, valueLength);
+  const value = valueLength === 0 ? noValue : new Uint8Array(buffer, keyOffset + keyLength, valueLength);
   const { createRevision, main: modRevision, lease } = version;
   const kv = { key, value, createRevision, modRevision, version: version.version, lease };
   if (traceLength === 0) return kv;
-  const trace = Buffer.from(buffer, keyAt + keyLength + valueLength, traceLength).toString('latin1');
+  const trace = Buffer.from(buffer, keyOffset + keyLength + valueLength, traceLength).toString('latin1');
   return { trace, ...kv };
 }
 

@@ -41,7 +41,7 @@ export interface PositionedResponse {
  */
 export interface WatchFilter extends Interval {
   /** The watch covers only the key `low`; `high` is then unused. */
-  readonly isSingle: boolean;
+  readonly isSingleKey: boolean;
   readonly prevKv: boolean;
   readonly noPut: boolean;
   readonly noDelete: boolean;
@@ -51,15 +51,15 @@ export interface WatchFilter extends Interval {
 /** Throws StoreError for an empty range. As in etcd, an empty key means the first possible key. */
 export function watchFilterOf(request: WatchRequest): WatchFilter {
   const { rangeEnd, filters = [] } = request;
-  const isSingle = rangeEnd === undefined || rangeEnd.byteLength === 0;
+  const isSingleKey = rangeEnd === undefined || rangeEnd.byteLength === 0;
   const low = request.key.byteLength === 0 ? '\0' : keyName(request.key);
-  const high = rangeEnd === undefined || isSingle || isUnbounded(rangeEnd) ? undefined : keyName(rangeEnd);
+  const high = rangeEnd === undefined || isSingleKey || isUnbounded(rangeEnd) ? undefined : keyName(rangeEnd);
   if (high !== undefined && high <= low)
     throw new StoreError('invalidArgument', 'mvcc: watcher range is empty');
   return {
     low,
     high,
-    isSingle,
+    isSingleKey,
     prevKv: request.prevKv === true,
     fragment: request.fragment === true,
     noPut: filters.includes('noPut'),
@@ -69,8 +69,8 @@ export function watchFilterOf(request: WatchRequest): WatchFilter {
 
 /** Returns equal strings for watches that receive the same events. */
 export function groupKeyOf(filter: WatchFilter): string {
-  const { low, high, isSingle, prevKv, noPut, noDelete, fragment } = filter;
-  const flags = [isSingle, prevKv, noPut, noDelete, fragment, high === undefined].map(Number).join('');
+  const { low, high, isSingleKey, prevKv, noPut, noDelete, fragment } = filter;
+  const flags = [isSingleKey, prevKv, noPut, noDelete, fragment, high === undefined].map(Number).join('');
   return `${flags}${low.length}:${low}${high ?? ''}`;
 }
 
@@ -79,7 +79,7 @@ export function acceptsEventType(filter: WatchFilter, version: Version): boolean
 }
 
 export function coversKey(filter: WatchFilter, name: KeyName): boolean {
-  if (filter.isSingle) return name === filter.low;
+  if (filter.isSingleKey) return name === filter.low;
   return name >= filter.low && (filter.high === undefined || name < filter.high);
 }
 
@@ -101,18 +101,18 @@ export function* toResponses(
   let events: StoreEvent[] = [];
   let responseBytes = 0;
   let [start] = versions;
-  let main = start?.main ?? 0;
+  let lastRevision = start?.main ?? 0;
   for (const version of versions) {
     const event = toEvent(version);
     const eventSize = eventBytes(event);
-    const startsRevision = version.main > main;
+    const startsRevision = version.main > lastRevision;
     if (
       start !== undefined &&
       events.length > 0 &&
       responseBytes + eventSize > responseBytesMax &&
       (startsRevision || fragment)
     ) {
-      const revision = startsRevision ? version.main - 1 : main;
+      const revision = startsRevision ? version.main - 1 : lastRevision;
       yield { response: { header: header(revision), events, fragment: !startsRevision }, start };
       events = [];
       responseBytes = 0;
@@ -120,7 +120,7 @@ export function* toResponses(
     }
     events.push(event);
     responseBytes += eventSize;
-    main = version.main;
+    lastRevision = version.main;
   }
   if (start !== undefined) yield { response: { header: header(through), events, fragment: false }, start };
 }

@@ -45,7 +45,7 @@ type WatchState = 'synced' | 'reading' | 'waiting' | 'future' | 'ended';
 
 interface Watcher {
   readonly filter: WatchFilter;
-  readonly identity: string;
+  readonly groupKey: string;
   readonly sink: WatchSink;
   readonly progressNotify: boolean;
   state: WatchState;
@@ -56,11 +56,11 @@ interface Watcher {
   position: Position;
   progressRequested: boolean;
   /** The watch has received nothing since the last tick(). */
-  idle: boolean;
+  isIdle: boolean;
 }
 
 interface Group extends WatchFilter {
-  readonly identity: string;
+  readonly groupKey: string;
   readonly members: Set<Watcher>;
   /** Versions collected by publish(). */
   pendingVersions: Version[];
@@ -109,14 +109,14 @@ export class WatchHub {
     const filter = watchFilterOf(request);
     const watcher: Watcher = {
       filter,
-      identity: groupKeyOf(filter),
+      groupKey: groupKeyOf(filter),
       sink,
       progressNotify: request.progressNotify === true,
       state: 'waiting',
       // A negative start lies below compactRevision, so `#readPiece` cancels the watch as compacted.
       position: { main: startRevision === 0 ? revision + 1 : startRevision, sub: 0 },
       progressRequested: false,
-      idle: true,
+      isIdle: true,
     };
     this.#watchers.add(watcher);
     this.#resume(watcher);
@@ -149,9 +149,9 @@ export class WatchHub {
   tick(): void {
     for (const watcher of this.#watchers) {
       if (!watcher.progressNotify) continue;
-      if (watcher.idle && (watcher.state === 'synced' || watcher.state === 'future'))
+      if (watcher.isIdle && (watcher.state === 'synced' || watcher.state === 'future'))
         this.#sendProgress(watcher);
-      watcher.idle = true;
+      watcher.isIdle = true;
     }
   }
 
@@ -205,7 +205,7 @@ export class WatchHub {
       for (const watcher of members) {
         // A watch that refused a response is no longer synced and must not get the next one.
         if (watcher.state !== 'synced') continue;
-        watcher.idle = false;
+        watcher.isIdle = false;
         if (!watcher.sink.deliver(response)) this.#waitUntilWritable(watcher, start);
       }
   }
@@ -242,9 +242,9 @@ export class WatchHub {
   #sendProgress(watcher: Watcher): void {
     const position =
       watcher.state === 'synced' ? { main: this.#publishedRevision + 1, sub: 0 } : watcher.position;
-    const notice = { header: this.#buildHeader(this.#publishedRevision), events: [], fragment: false };
+    const notification = { header: this.#buildHeader(this.#publishedRevision), events: [], fragment: false };
     watcher.progressRequested = false;
-    if (watcher.sink.deliver(notice) || watcher.state === 'ended') return;
+    if (watcher.sink.deliver(notification) || watcher.state === 'ended') return;
     watcher.progressRequested = true;
     this.#waitUntilWritable(watcher, position);
   }
@@ -307,7 +307,7 @@ export class WatchHub {
     }
     const { versions, through, visited } = this.#readHistory(watcher);
     for (const { response, start } of this.#responses(watcher.filter, versions, through)) {
-      watcher.idle = false;
+      watcher.isIdle = false;
       if (!watcher.sink.deliver(response)) {
         if (watcher.state === 'reading') this.#waitUntilWritable(watcher, start);
         return visited;
@@ -345,19 +345,19 @@ export class WatchHub {
       bytes += version.bodyLength;
       return true;
     };
-    if (!filter.isSingle) this.#source.visit(position.main, visit);
+    if (!filter.isSingleKey) this.#source.visit(position.main, visit);
     else
       for (const version of this.#source.versionsOf(filter.low))
         if (version.main >= position.main && !visit(version)) break;
     return { versions, through, visited };
   }
 
-  #getOrCreateGroup({ identity, filter }: Watcher): Group {
-    const existingGroup = this.#groups.get(identity);
+  #getOrCreateGroup({ groupKey, filter }: Watcher): Group {
+    const existingGroup = this.#groups.get(groupKey);
     if (existingGroup !== undefined) return existingGroup;
-    const group: Group = { ...filter, identity, members: new Set(), pendingVersions: [] };
-    this.#groups.set(identity, group);
-    if (group.isSingle)
+    const group: Group = { ...filter, groupKey, members: new Set(), pendingVersions: [] };
+    this.#groups.set(groupKey, group);
+    if (group.isSingleKey)
       this.#groupsByKey.set(group.low, [...(this.#groupsByKey.get(group.low) ?? []), group]);
     else this.#groupsByRange.add(group);
     return group;
@@ -367,9 +367,9 @@ export class WatchHub {
   #detach(watcher: Watcher): void {
     this.#reading.delete(watcher);
     this.#futureWatchers.delete(watcher);
-    const group = this.#groups.get(watcher.identity);
+    const group = this.#groups.get(watcher.groupKey);
     if (group === undefined || !group.members.delete(watcher) || group.members.size > 0) return;
-    this.#groups.delete(group.identity);
+    this.#groups.delete(group.groupKey);
     this.#groupsByRange.delete(group);
     const otherGroups = (this.#groupsByKey.get(group.low) ?? []).filter((other) => other !== group);
     if (otherGroups.length === 0) this.#groupsByKey.delete(group.low);

@@ -3,7 +3,7 @@
 import { ByteReader, ByteWriter, type MemberId } from '@kubelab/store';
 import { type Configuration, InvalidMembershipChangeError, type MembershipChange } from '../contract.js';
 
-export const noMembers: Configuration = { voters: [], votersOutgoing: [], learners: [] };
+export const emptyConfiguration: Configuration = { voters: [], votersOutgoing: [], learners: [] };
 
 /** All members without duplicates, sorted. */
 export function membersOf(configuration: Configuration): MemberId[] {
@@ -70,8 +70,8 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
 }
 
 export function readConfiguration(reader: ByteReader): Configuration {
-  const ids = () => Array.from({ length: reader.count() }, () => reader.text());
-  return { voters: ids(), votersOutgoing: ids(), learners: ids() };
+  const readIds = () => Array.from({ length: reader.count() }, () => reader.text());
+  return { voters: readIds(), votersOutgoing: readIds(), learners: readIds() };
 }
 
 /** Encodes the data of a configuration entry. */

@@ -47,7 +47,7 @@ export class ElectionTimer {
     this.randomizeTimeout();
   }
 
-  leaderHeard(): void {
+  onLeaderContact(): void {
     this.elapsedTicks = 0;
     if (!this.#isLeaderless) return;
     this.#isLeaderless = false;
@@ -58,13 +58,13 @@ export class ElectionTimer {
    * Called when an election starts because the leader was unresponsive. If several members start together,
    * they retry in less than an election timeout.
    */
-  leaderUnresponsive(): void {
+  onLeaderUnresponsive(): void {
     if (this.#isLeaderless || !this.#mayElectEarly) return;
     this.#isLeaderless = true;
     this.#isVoting = true;
   }
 
-  leaderExited(): void {
+  onLeaderExit(): void {
     this.#isLeaderless = true;
     this.#isVoting = false;
   }

@@ -51,8 +51,8 @@ export function toEncodedRuns(entries: readonly Entry[]): Uint8Array[] {
   const finishRun = () => {
     if (buffer !== undefined) runs.push(new Uint8Array(buffer, start, end - start));
   };
-  for (const original of entries) {
-    const entry = original.headBytes > 0 ? original : reencoded(original);
+  for (const originalEntry of entries) {
+    const entry = originalEntry.headBytes > 0 ? originalEntry : reencoded(originalEntry);
     const entryStart = entry.data.byteOffset - entry.headBytes;
     if (entry.data.buffer !== buffer || entryStart !== end) {
       finishRun();

@@ -46,7 +46,7 @@ export class Leader {
    * Set when a TimeoutNow message is sent, because that message can be delayed indefinitely. Its receiver can
    * win an election although members hear from this leader, so the lease is not used again in this term.
    */
-  #leaseBroken = false;
+  #isLeaseDisabled = false;
   #heartbeatElapsed = 0;
   /** Ticks since the latest round of heartbeats began. */
   #roundElapsed = 0;
@@ -85,7 +85,7 @@ export class Leader {
       this.#pendingConfiguration,
       this.#transferee,
       this.#transferTicks,
-      this.#leaseBroken,
+      this.#isLeaseDisabled,
       this.#heartbeatElapsed,
       this.#roundElapsed,
     ];
@@ -118,7 +118,7 @@ export class Leader {
    */
   heardFromQuorum(): boolean {
     const { id, quorum } = this.#core;
-    const outcome = quorum.outcome(
+    const outcome = quorum.voteOutcome(
       (member) => member === id || this.#progress.get(member)?.recentActive === true,
     );
     for (const progress of this.#progress.values()) progress.quorumChecked();
@@ -146,7 +146,7 @@ export class Leader {
     if (this.#pendingConfiguration > log.applied || isJoint(configuration)) return 'changing';
     const next = changed(configuration, changes);
     const learnerLags = changes.some(
-      ({ type, id }) => type === 'promote' && log.lastIndex - this.#matchOf(id) > config.learnerReadyEntries,
+      ({ type, id }) => type === 'promote' && log.lastIndex - this.#matchIndexOf(id) > config.learnerReadyEntries,
     );
     if (learnerLags) return 'learnerNotReady';
     if (this.#risksQuorum(changes, next)) return 'unhealthy';
@@ -160,7 +160,7 @@ export class Leader {
    */
   #risksQuorum(changes: readonly MembershipChange[], next: Configuration): boolean {
     const { id, configuration } = this.#core;
-    const isResponsive = (member: MemberId) => member === id || this.#progress.get(member)?.isThere === true;
+    const isResponsive = (member: MemberId) => member === id || this.#progress.get(member)?.isResponsive === true;
     if (changes.some(({ type }) => type === 'addVoter'))
       return configuration.voters.some((member) => next.voters.includes(member) && !isResponsive(member));
     const affectsQuorum = changes.some(
@@ -168,7 +168,7 @@ export class Leader {
         change.type === 'promote' ||
         (change.type === 'remove' && isVoter(configuration, change.id) && isResponsive(change.id)),
     );
-    return affectsQuorum && new Quorum(next).outcome(isResponsive) !== 'won';
+    return affectsQuorum && new Quorum(next).voteOutcome(isResponsive) !== 'won';
   }
 
   #proposeConfiguration(next: Configuration, context: Uint8Array): number {
@@ -234,14 +234,14 @@ export class Leader {
     this.#transferee = to;
     this.#transferTicks = 0;
     this.#sendAppends(to, progress);
-    this.#maybeTimeoutNow(to, progress);
+    this.#maybeSendTimeoutNow(to, progress);
     return 'ok';
   }
 
   /** Sends TimeoutNow once the new leader has the whole log: then it can win the election. */
-  #maybeTimeoutNow(member: MemberId, progress: Progress): void {
+  #maybeSendTimeoutNow(member: MemberId, progress: Progress): void {
     if (this.#transferee !== member || progress.match !== this.#core.log.lastIndex) return;
-    this.#leaseBroken = true;
+    this.#isLeaseDisabled = true;
     this.#core.send(member, { type: 'timeoutNow' });
   }
 
@@ -286,7 +286,7 @@ export class Leader {
     if (message.ok) {
       if (progress.recordAck(Math.min(message.matchIndex, log.lastIndex))) this.maybeCommit();
       this.#sendCommit(message.from, progress);
-      this.#maybeTimeoutNow(message.from, progress);
+      this.#maybeSendTimeoutNow(message.from, progress);
     } else {
       const retryAfter = log.lastIndexNotAfter(message.hintIndex, message.hintTerm);
       progress.rejected(message.rejectedIndex, retryAfter);
@@ -300,7 +300,7 @@ export class Leader {
    */
   maybeCommit(): void {
     const { log, quorum, id, term } = this.#core;
-    const index = quorum.reached((member) => (member === id ? log.stable : this.#matchOf(member)));
+    const index = quorum.reached((member) => (member === id ? log.stable : this.#matchIndexOf(member)));
     if (index <= log.commit) return;
     if (log.termAt(index) !== term) return;
     this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - sizeOf(log.entriesBetween(log.commit + 1, index)));
@@ -315,8 +315,8 @@ export class Leader {
    */
   #sendCommit(member: MemberId, progress: Progress): void {
     const { log } = this.#core;
-    const idle = progress.state === 'replicate' && progress.match >= log.lastIndex && !progress.paused;
-    if (!idle || progress.sentCommit >= log.commit) return;
+    const isIdle = progress.state === 'replicate' && progress.match >= log.lastIndex && !progress.paused;
+    if (!isIdle || progress.sentCommit >= log.commit) return;
     this.#core.send(member, { type: 'commit', commit: log.commit });
     progress.sentCommit = log.commit;
   }
@@ -403,7 +403,7 @@ export class Leader {
 
   #leaseHolds(confirmedRound: number): boolean {
     const { leaseMs, nowMs } = this.#core.config;
-    if (leaseMs <= 0 || this.#leaseBroken) return false;
+    if (leaseMs <= 0 || this.#isLeaseDisabled) return false;
     const sinceMs = this.#reads.roundSentAtMs(confirmedRound);
     return sinceMs !== undefined && nowMs() - sinceMs < leaseMs;
   }
@@ -422,7 +422,7 @@ export class Leader {
    * Whether a majority can commit without `member`: enough other voters have at least as much of the log, and
    * leadership is not being transferred to it.
    */
-  isSpare(member: MemberId): boolean {
+  canCommitWithout(member: MemberId): boolean {
     const { configuration, id } = this.#core;
     const memberProgress = this.#progress.get(member);
     if (memberProgress === undefined || member === this.#transferee) return false;
@@ -450,7 +450,7 @@ export class Leader {
     this.#progress.set(member, new Progress(this.#core.log.lastIndex + 1, recentActive));
   }
 
-  #matchOf(member: MemberId): number {
+  #matchIndexOf(member: MemberId): number {
     return this.#progress.get(member)?.match ?? 0;
   }
 }

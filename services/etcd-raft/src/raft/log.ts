@@ -137,7 +137,7 @@ export class RaftLog {
   }
 
   /** Returns an index after which the log has at most `bytes` of data. */
-  indexKeeping(bytes: number): number {
+  compactionIndexFor(bytes: number): number {
     let retainedBytes = 0;
     for (let position = this.#entries.length - 1; position >= 0; position -= 1) {
       retainedBytes += dataBytesOf(this.#entries[position]);

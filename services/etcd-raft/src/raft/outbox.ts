@@ -11,7 +11,7 @@ const typesAfterPersist: ReadonlySet<RaftMessage['type']> = new Set([
   'appendReply',
 ]);
 
-interface Outgoing {
+interface OutboxContent {
   readonly messages: readonly RaftMessage[];
   readonly messagesAfterPersist: readonly RaftMessage[];
   readonly readStates: readonly ReadState[];
@@ -65,7 +65,7 @@ export class Outbox {
    * Takes the collected messages. While a write is in progress, messages that confirm durable state stay,
    * because that state is part of the next write.
    */
-  take(isDiskIdle: boolean): Outgoing {
+  take(isDiskIdle: boolean): OutboxContent {
     const outgoing = {
       messages: this.#messages,
       messagesAfterPersist: isDiskIdle ? this.#messagesAfterPersist : [],

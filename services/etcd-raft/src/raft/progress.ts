@@ -28,7 +28,7 @@ export class Progress {
   round = 0;
   #probing = false;
   /** Last index and size of each unacknowledged AppendEntries, oldest first. */
-  #inflight: { readonly lastIndex: number; readonly bytes: number }[] = [];
+  #inflightAppends: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #inflightBytes = 0;
 
   constructor(next: number, recentActive: boolean) {
@@ -38,12 +38,12 @@ export class Progress {
 
   toJSON(): unknown {
     const { state, match, next, recentActive, sentCommit, round } = this;
-    const privateState = [this.#wasActive, this.#probing, this.#inflight];
+    const privateState = [this.#wasActive, this.#probing, this.#inflightAppends];
     return [state, match, next, recentActive, sentCommit, round, ...privateState];
   }
 
   /** The follower has responded recently and has acknowledged entries. */
-  get isThere(): boolean {
+  get isResponsive(): boolean {
     return this.match > 0 && (this.recentActive || this.#wasActive);
   }
 
@@ -54,7 +54,7 @@ export class Progress {
 
   /** Number of unacknowledged AppendEntries. */
   get inflight(): number {
-    return this.state === 'probe' ? Number(this.#probing) : this.#inflight.length;
+    return this.state === 'probe' ? Number(this.#probing) : this.#inflightAppends.length;
   }
 
   get paused(): boolean {
@@ -63,7 +63,7 @@ export class Progress {
         return this.#probing;
       case 'replicate':
         return (
-          this.#inflight.length >= raftLimits.inflightMessagesMax ||
+          this.#inflightAppends.length >= raftLimits.inflightMessagesMax ||
           this.#inflightBytes >= raftLimits.inflightBytesMax
         );
       case 'snapshot':
@@ -80,14 +80,14 @@ export class Progress {
     }
     if (entryCount === 0) return;
     this.next = lastIndex + 1;
-    this.#inflight.push({ lastIndex, bytes });
+    this.#inflightAppends.push({ lastIndex, bytes });
     this.#inflightBytes += bytes;
   }
 
   /** Records that the follower has all entries up to `index`. Returns whether `match` has advanced. */
   recordAck(index: number): boolean {
-    while (this.#inflight[0] !== undefined && this.#inflight[0].lastIndex <= index) {
-      this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
+    while (this.#inflightAppends[0] !== undefined && this.#inflightAppends[0].lastIndex <= index) {
+      this.#inflightBytes -= this.#inflightAppends.shift()?.bytes ?? 0;
     }
     const hasAdvanced = index > this.match;
     if (hasAdvanced) this.match = index;
@@ -110,7 +110,7 @@ export class Progress {
    */
   recordHeartbeatAck(): void {
     this.#probing = false;
-    if (this.state === 'replicate' && this.paused) this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
+    if (this.state === 'replicate' && this.paused) this.#inflightBytes -= this.#inflightAppends.shift()?.bytes ?? 0;
   }
 
   becomeProbe(next: number): void {
@@ -132,7 +132,7 @@ export class Progress {
 
   #clearInflight(): void {
     this.#probing = false;
-    this.#inflight = [];
+    this.#inflightAppends = [];
     this.#inflightBytes = 0;
   }
 }

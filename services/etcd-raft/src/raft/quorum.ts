@@ -1,7 +1,7 @@
 import type { MemberId } from '@kubelab/store';
 import type { Configuration } from '../contract.js';
 
-type Outcome = 'won' | 'lost' | 'open';
+type VoteOutcome = 'won' | 'lost' | 'open';
 
 /**
  * Decides votes and commits: by a majority of the voters, and during a joint configuration also by a majority
@@ -16,27 +16,27 @@ export class Quorum {
   }
 
   /** The largest value, such as a log index or heartbeat round, that a quorum of members has reached. */
-  reached(levelOf: (member: MemberId) => number): number {
-    return Math.min(...this.#voterSets.map((voters) => reachedByMajority(voters, levelOf)));
+  reached(valueOfMember: (member: MemberId) => number): number {
+    return Math.min(...this.#voterSets.map((voters) => reachedByMajority(voters, valueOfMember)));
   }
 
   /** The result of a vote so far. */
-  outcome(voteOf: (member: MemberId) => boolean | undefined): Outcome {
-    const outcomes = this.#voterSets.map((voters) => majority(voters, voteOf));
+  voteOutcome(voteOf: (member: MemberId) => boolean | undefined): VoteOutcome {
+    const outcomes = this.#voterSets.map((voters) => tallyVotes(voters, voteOf));
     if (outcomes.includes('lost')) return 'lost';
     return outcomes.includes('open') ? 'open' : 'won';
   }
 }
 
-function reachedByMajority(voters: readonly MemberId[], levelOf: (member: MemberId) => number): number {
-  const levels = voters.map(levelOf).sort((a, b) => b - a);
-  return levels[Math.floor(voters.length / 2)] ?? 0;
+function reachedByMajority(voters: readonly MemberId[], valueOfMember: (member: MemberId) => number): number {
+  const values = voters.map(valueOfMember).sort((a, b) => b - a);
+  return values[Math.floor(voters.length / 2)] ?? 0;
 }
 
-function majority(voters: readonly MemberId[], voteOf: (member: MemberId) => boolean | undefined): Outcome {
-  const needed = Math.floor(voters.length / 2) + 1;
+function tallyVotes(voters: readonly MemberId[], voteOf: (member: MemberId) => boolean | undefined): VoteOutcome {
+  const votesNeeded = Math.floor(voters.length / 2) + 1;
   const grantedCount = voters.filter((member) => voteOf(member) === true).length;
   const refusedCount = voters.filter((member) => voteOf(member) === false).length;
-  if (grantedCount >= needed) return 'won';
-  return refusedCount > voters.length - needed ? 'lost' : 'open';
+  if (grantedCount >= votesNeeded) return 'won';
+  return refusedCount > voters.length - votesNeeded ? 'lost' : 'open';
 }

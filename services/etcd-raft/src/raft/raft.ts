@@ -22,7 +22,7 @@ import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata 
  */
 export class Raft {
   readonly #core: Core;
-  #leading: Leader | undefined;
+  #leaderState: Leader | undefined;
   readonly #followerState: Follower;
   readonly #timer: ElectionTimer;
   #votes = new Map<MemberId, boolean>();
@@ -77,31 +77,31 @@ export class Raft {
 
   /** Empty unless this member leads. */
   get matchIndexes(): ReadonlyMap<MemberId, number> {
-    return this.#leading?.matchIndexes() ?? new Map();
+    return this.#leaderState?.matchIndexes() ?? new Map();
   }
 
   /** The leader's knowledge of each other member; empty unless this member leads. */
   get progress(): ReadonlyMap<MemberId, Progress> {
-    return this.#leading?.progress ?? new Map();
+    return this.#leaderState?.progress ?? new Map();
   }
 
   /**
    * On a leader: whether a majority can commit without `member`, assuming that the other followers keep up.
    */
-  isSpare(member: MemberId): boolean {
-    return this.#leading?.isSpare(member) ?? false;
+  canCommitWithout(member: MemberId): boolean {
+    return this.#leaderState?.canCommitWithout(member) ?? false;
   }
 
   /** The member to which this leader is transferring leadership. */
   get transferee(): MemberId | undefined {
-    return this.#leading?.transferee;
+    return this.#leaderState?.transferee;
   }
 
   /** Number of ticks until tick() has something to do, if nothing else happens. At least 1. */
   get ticksUntilDue(): number {
     const { electionTicks } = this.#core;
-    if (this.#leading !== undefined)
-      return Math.max(1, Math.min(electionTicks - this.#timer.elapsedTicks, this.#leading.ticksUntilDue));
+    if (this.#leaderState !== undefined)
+      return Math.max(1, Math.min(electionTicks - this.#timer.elapsedTicks, this.#leaderState.ticksUntilDue));
     const { remainingTicks } = this.#timer;
     return remainingTicks > 0 ? remainingTicks : this.#mayCampaign() ? 1 : electionTicks;
   }
@@ -125,7 +125,7 @@ export class Raft {
       configuration,
       outbox,
       log,
-      this.#leading,
+      this.#leaderState,
       this.#timer,
       [...this.#votes].sort(),
       this.#readyTracker,
@@ -140,42 +140,42 @@ export class Raft {
   tick(): void {
     this.#timer.elapsedTicks += 1;
     if (this.#timer.elapsedTicks >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
-    if (this.#leading === undefined) {
+    if (this.#leaderState === undefined) {
       if (this.#timer.remainingTicks > 0 || !this.#mayCampaign()) return;
-      this.#timer.leaderUnresponsive();
+      this.#timer.onLeaderUnresponsive();
       this.#campaign('preVote');
       return;
     }
     if (this.#timer.elapsedTicks >= this.#core.electionTicks) {
       this.#timer.elapsedTicks = 0;
-      if (!this.#leading.heardFromQuorum()) {
+      if (!this.#leaderState.heardFromQuorum()) {
         this.#becomeFollower(this.term, undefined);
         return;
       }
     }
-    this.#leading.tick();
+    this.#leaderState.tick();
   }
 
   /**
    * Appends entries to the log if this member leads. Returns their indexes, or the reason for the refusal.
    */
   append(data: readonly Uint8Array[]): ProposalOutcome {
-    return this.#leading?.replicate(data) ?? 'notLeader';
+    return this.#leaderState?.replicate(data) ?? 'notLeader';
   }
 
   /** Throws InvalidMembershipChangeError. */
   proposeChange(changes: readonly MembershipChange[], context: Uint8Array): MembershipOutcome {
-    return this.#leading?.proposeChange(changes, context) ?? 'notLeader';
+    return this.#leaderState?.proposeChange(changes, context) ?? 'notLeader';
   }
 
   transferLeadership(to: MemberId): 'ok' | 'notLeader' | 'badTransferee' {
-    if (this.#leading === undefined) return 'notLeader';
-    return to === this.id ? 'ok' : this.#leading.transfer(to);
+    if (this.#leaderState === undefined) return 'notLeader';
+    return to === this.id ? 'ok' : this.#leaderState.transfer(to);
   }
 
   /** Requests a read barrier, answered by a ReadState with this context. False if that is impossible now. */
   readIndex(context: number): boolean {
-    if (this.#leading !== undefined) return this.#leading.requestRead(context, this.id);
+    if (this.#leaderState !== undefined) return this.#leaderState.requestRead(context, this.id);
     if (this.leader === undefined) return false;
     this.#core.send(this.leader, { type: 'readIndex', context });
     return true;
@@ -198,7 +198,7 @@ export class Raft {
     // Entries may have been replaced during the write, so an index only counts if its term still matches.
     if (last.index > this.log.stable && this.log.termAt(last.index) === last.term)
       this.log.stable = last.index;
-    this.#leading?.maybeCommit();
+    this.#leaderState?.maybeCommit();
   }
 
   /**
@@ -211,11 +211,11 @@ export class Raft {
       `applied ${index} outside ${this.log.applied}..${this.log.commit}`,
     );
     this.log.applied = index;
-    this.#leading?.leaveJointWhenApplied();
+    this.#leaderState?.leaveJointWhenApplied();
     // If the applied entries removed this leader (paper, section 6), it steps down. Until then
     // it led without counting itself.
-    if (this.#leading === undefined || isVoter(this.configuration, this.id)) return;
-    this.#leading.retire();
+    if (this.#leaderState === undefined || isVoter(this.configuration, this.id)) return;
+    this.#leaderState.retire();
     this.#becomeFollower(this.term, undefined);
   }
 
@@ -226,7 +226,7 @@ export class Raft {
   applyConfiguration(configuration: Configuration): void {
     this.#core.setConfiguration(configuration);
     this.#readyTracker.onConfigurationApplied();
-    this.#leading?.onConfigurationApplied();
+    this.#leaderState?.onConfigurationApplied();
   }
 
   /**
@@ -246,14 +246,14 @@ export class Raft {
 
   /** A snapshot has reached a follower, and `index` is its last index; undefined if the transfer failed. */
   snapshotSent(to: MemberId, index: number | undefined): void {
-    this.#leading?.snapshotSent(to, index);
+    this.#leaderState?.snapshotSent(to, index);
   }
 
   /**
    * The transport received a leader's offer of a snapshot. Counts as a message from the leader; returns
    * false if that leader is outdated.
    */
-  leaderHeard(from: MemberId, term: number): boolean {
+  onSnapshotOffer(from: MemberId, term: number): boolean {
     if (term < this.term || this.role === 'leader') return false;
     if (term > this.term) this.#becomeFollower(term, from);
     this.#followLeader(from);
@@ -277,7 +277,7 @@ export class Raft {
     const { config, leader, configuration } = this.#core;
     if (config.leaseMs > 0 || leader !== member || this.role !== 'follower') return;
     const rank = votersExcept(configuration, member).indexOf(this.id);
-    this.#timer.leaderExited();
+    this.#timer.onLeaderExit();
     this.#becomeFollower(this.term, undefined);
     if (rank >= 0) this.#timer.staggerElection(rank);
   }
@@ -374,13 +374,13 @@ export class Raft {
         this.#followerState.commit(message.commit);
         break;
       case 'appendReply':
-        this.#leading?.handleAppendReply(message);
+        this.#leaderState?.handleAppendReply(message);
         break;
       case 'heartbeatReply':
-        this.#leading?.handleHeartbeatReply(message);
+        this.#leaderState?.handleHeartbeatReply(message);
         break;
       case 'readIndex':
-        this.#leading?.requestRead(message.context, message.from);
+        this.#leaderState?.requestRead(message.context, message.from);
         break;
       case 'readIndexReply':
         this.#core.outbox.readState({ context: message.context, index: message.index });
@@ -397,7 +397,7 @@ export class Raft {
     assertRaft(this.role !== 'leader', `two leaders of term ${this.term}: ${this.id} and ${leader}`);
     if (this.role !== 'follower') this.#becomeFollower(this.term, leader);
     this.#core.leader = leader;
-    this.#timer.leaderHeard();
+    this.#timer.onLeaderContact();
   }
 
   /* ------------------------------------------------------------ elections */
@@ -423,7 +423,7 @@ export class Raft {
 
   #countVote(from: MemberId, granted: boolean): void {
     if (!this.#votes.has(from)) this.#votes.set(from, granted);
-    switch (this.#core.quorum.outcome((member) => this.#votes.get(member))) {
+    switch (this.#core.quorum.voteOutcome((member) => this.#votes.get(member))) {
       case 'won':
         if (this.role === 'preCandidate') this.#campaign('requestVote');
         else this.#becomeLeader();
@@ -460,8 +460,8 @@ export class Raft {
     assertRaft(this.role === 'candidate', `a ${this.role} cannot become leader`);
     this.#reset('leader', this.term);
     this.#core.leader = this.id;
-    this.#leading = new Leader(this.#core);
-    this.#leading.begin();
+    this.#leaderState = new Leader(this.#core);
+    this.#leaderState.begin();
   }
 
   #reset(role: Role, term: number): void {
@@ -470,7 +470,7 @@ export class Raft {
     this.#core.role = role;
     this.#core.term = term;
     this.#votes = new Map();
-    this.#leading = undefined;
+    this.#leaderState = undefined;
   }
 }
 

@@ -60,8 +60,8 @@ export class ReadBarriers {
   roundSentAtMs(round: number): number | undefined {
     while (this.#sentRounds.length > 1 && (this.#sentRounds[1]?.round ?? unassignedRound) <= round)
       this.#sentRounds.shift();
-    const oldest = this.#sentRounds[0];
-    return oldest !== undefined && oldest.round <= round ? oldest.atMs : undefined;
+    const oldestRound = this.#sentRounds[0];
+    return oldestRound !== undefined && oldestRound.round <= round ? oldestRound.atMs : undefined;
   }
 
   /** Returns false if too many reads are pending. */

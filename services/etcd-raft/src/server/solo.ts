@@ -16,7 +16,7 @@ import type { Caller, EtcdServer, ServerWatch, WatchSink } from '../etcd-server.
 import { MemoryBackend } from '../mvcc/memory-backend.js';
 import { createCheapPasswordHasher } from '../state/passwords.adapter.js';
 import type { StoreState } from '../state/state-machine.js';
-import { bootstrapOf, newCluster } from './bootstrap/new-cluster.js';
+import { bootstrapOf, createMemberRecord } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
 import { PeerLinks } from './peers/peers.js';
 import { createEtcdServer } from './requests/create-etcd-server.js';
@@ -67,19 +67,19 @@ export function openSoloServer(
   world: World,
   telemetry: Telemetry,
 ): { readonly server: EtcdServer; readonly snapshots: SoloSnapshots; close(): Promise<void> } {
-  const memberRecord = newCluster({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
+  const memberRecord = createMemberRecord({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
   const { state, header, trackStatus } = openState(world, memberRecord, new MemoryBackend());
   const node = new SoloNode(memberRecord.id, state);
   const bootstrap = bootstrapOf(memberRecord);
   if (bootstrap !== undefined) node.bootstrap(bootstrap.configuration, bootstrap.context);
   trackStatus(node);
-  const links = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
+  const peerClients = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
   const etcd = createEtcdServer({
     world,
     telemetry,
     node,
     state,
-    links,
+    peerClients,
     header,
     electionTimeoutMs,
     name: memberRecord.name,
@@ -94,7 +94,7 @@ export function openSoloServer(
   const close = async () => {
     etcd.close();
     await node.stop();
-    await links.close();
+    await peerClients.close();
     await state.store.close('etcdserver: server stopped');
   };
   const snapshots: SoloSnapshots = {
@@ -108,7 +108,7 @@ export function openSoloServer(
 class SoloNode implements RaftNode {
   readonly #id: string;
   readonly #state: StoreState;
-  #index = 0;
+  #appliedIndex = 0;
   #stopped = false;
 
   constructor(id: string, state: StoreState) {
@@ -117,22 +117,22 @@ class SoloNode implements RaftNode {
   }
 
   bootstrap(...[configuration, context]: ConfigurationEntry): void {
-    this.#index += 1;
-    this.#state.applyConfiguration(this.#index, configuration, context);
-    this.#state.finishBatch(this.#index);
+    this.#appliedIndex += 1;
+    this.#state.applyConfiguration(this.#appliedIndex, configuration, context);
+    this.#state.finishBatch(this.#appliedIndex);
   }
 
   async restore(snapshot: Uint8Array): Promise<void> {
     await this.#state.restore([snapshot]);
-    this.#index = this.#state.store.appliedIndex;
-    this.#state.finishBatch(this.#index);
+    this.#appliedIndex = this.#state.store.appliedIndex;
+    this.#state.finishBatch(this.#appliedIndex);
   }
 
   async enqueue(data: Uint8Array): Promise<unknown> {
     if (this.#stopped) throw new RaftUnavailableError('stopped', 'this member stops');
-    this.#index += 1;
-    const result = this.#state.apply(this.#index, data);
-    this.#state.finishBatch(this.#index);
+    this.#appliedIndex += 1;
+    const result = this.#state.apply(this.#appliedIndex, data);
+    this.#state.finishBatch(this.#appliedIndex);
     return result;
   }
 
@@ -152,7 +152,7 @@ class SoloNode implements RaftNode {
   setTimeouts(): void {}
 
   status(): RaftStatus {
-    const index = this.#index;
+    const index = this.#appliedIndex;
     return {
       id: this.#id,
       role: 'leader',
@@ -225,14 +225,14 @@ class SoloStore implements Store {
   }
 }
 
-const neverAborted = new AbortController().signal;
+const neverAbortedSignal = new AbortController().signal;
 
 function callerOf(options: StoreCallOptions | undefined): Caller {
   return {
     identity: undefined,
     token: undefined,
     trace: options?.trace,
-    signal: options?.signal ?? neverAborted,
+    signal: options?.signal ?? neverAbortedSignal,
   };
 }
 

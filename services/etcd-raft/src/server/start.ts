@@ -24,7 +24,7 @@ import {
   bootstrapOf,
   clientAddress,
   type NewClusterOptions,
-  newCluster,
+  createMemberRecord,
   urlOf,
 } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
@@ -123,7 +123,7 @@ export async function startMember(
   const failed = new Promise<Error>((resolve) => {
     onDiskFailure = resolve;
   });
-  const electsOnDisconnect = config.electOnDisconnect !== false && timingsOf(world).noticesEndedProcesses;
+  const electsOnDisconnect = config.electOnDisconnect !== false && timingsOf(world).detectsProcessExit;
   const { node, receiver, raft, clock } = await startRaftNode(world, {
     onDiskFailure,
     ...timing(config),
@@ -134,7 +134,7 @@ export async function startMember(
     transport: electsOnDisconnect ? transport : { ...transport, onRefused: () => undefined },
     telemetry,
     observe: config.observe,
-    nameOf: (member) => memberNameResolver(record, state, peers)(member),
+    nameOf: (member) => createNameResolver(record, state, peers)(member),
   }).catch(async (error: unknown) => {
     await Promise.all([transport.close(), peers.close(), state.store.close('etcdserver: server stopped')]);
     throw error;
@@ -145,7 +145,7 @@ export async function startMember(
     telemetry,
     node,
     state,
-    links: peers,
+    peerClients: peers,
     header,
     name: record.name,
     memberId: record.id,
@@ -159,7 +159,7 @@ export async function startMember(
     fingerprint: () => state.fingerprint(),
   });
   raftMetrics(telemetry.metrics, node);
-  const debugRaft = raftDebugService({ node, raft, clock, nameOf: memberNameResolver(record, state, peers) });
+  const debugRaft = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
   const extraServices = [debugRaft, ...services];
   return serve({ context, config, record, state, node, receiver, etcd, peers, leader, extraServices, failed });
@@ -182,7 +182,7 @@ interface StartedMember {
 /** Starts to serve requests. If that fails, the whole member stops. */
 async function serve(member: StartedMember): Promise<RunningComponent> {
   const { context, config, record, state, node, etcd, peers } = member;
-  const leaderElsewhere = () => {
+  const remoteLeaderName = () => {
     const leader = member.leader();
     return leader === undefined || leader === record.id ? undefined : peers.nameOf(leader);
   };
@@ -203,7 +203,7 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
       address: config.listen,
       tls: config.tls,
       services: [
-        storeService({ server: etcd.server, leaderElsewhere }),
+        storeService({ server: etcd.server, remoteLeaderName }),
         memberService(etcd),
         peerService(etcd.leaderHandlers, getClusterView),
         raftService(member.receiver),
@@ -239,7 +239,7 @@ function startedMemberIds({ members }: StoreState): MemberId[] {
 }
 
 /** Returns a member's name, or its id if it has not published one. */
-function memberNameResolver(
+function createNameResolver(
   record: MemberRecord,
   state: StoreState,
   peers: PeerLinks,
@@ -278,7 +278,7 @@ function connectToPeers(
   const transport = createRaftTransport(context, {
     id: record.id,
     tls,
-    unknown: (member) => unknownMembers.met(member, peerAddresses()),
+    unknown: (member) => unknownMembers.lookUp(member, peerAddresses()),
   });
   updatePeers(currentMembers());
   state.onMembersChanged(() => updatePeers(currentMembers()));
@@ -323,7 +323,7 @@ async function resolveIdentity(
   // record; a joining member without a record queries the cluster.
   const expectedRecord =
     config.initialClusterState !== 'existing' && !isRestoredHere
-      ? newCluster(config)
+      ? createMemberRecord(config)
       : storedRecord === undefined
         ? await joinCluster(context, config, localAddress)
         : { ...storedRecord, name };

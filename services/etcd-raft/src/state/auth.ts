@@ -160,9 +160,9 @@ export class AuthStore {
   #permissions(user: User): RangePermissions {
     const cachedPermissions = this.#permissionsByUser.get(user.name);
     if (cachedPermissions !== undefined) return cachedPermissions;
-    const merged = mergePermissions(user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []));
-    this.#permissionsByUser.set(user.name, merged);
-    return merged;
+    const mergedPermissions = mergePermissions(user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []));
+    this.#permissionsByUser.set(user.name, mergedPermissions);
+    return mergedPermissions;
   }
 
   /* ------------------------------------------------------------ changes */
@@ -226,7 +226,7 @@ export class AuthStore {
   }
 
   #userDelete(name: string): StoreError | undefined {
-    if (this.#isEnabled && name === rootName) return invalidManagement();
+    if (this.#isEnabled && name === rootName) return invalidManagementError();
     if (!this.#users.delete(name)) return storeError('userNotFound');
     this.#meta().delete(userPrefix + name);
     this.#bumpRevision();
@@ -268,7 +268,7 @@ export class AuthStore {
     readonly user: string;
     readonly role: string;
   }): StoreError | undefined {
-    if (this.#isEnabled && name === rootName && role === rootName) return invalidManagement();
+    if (this.#isEnabled && name === rootName && role === rootName) return invalidManagementError();
     const user = this.#users.get(name);
     if (user === undefined) return storeError('userNotFound');
     if (!user.roles.includes(role)) return storeError('roleNotGranted');
@@ -286,7 +286,7 @@ export class AuthStore {
   }
 
   #roleDelete(name: string): StoreError | undefined {
-    if (this.#isEnabled && name === rootName) return invalidManagement();
+    if (this.#isEnabled && name === rootName) return invalidManagementError();
     if (!this.#roles.delete(name)) return storeError('roleNotFound');
     this.#meta().delete(rolePrefix + name);
     for (const user of this.#users.values())
@@ -299,7 +299,7 @@ export class AuthStore {
   #roleGrantPermission(
     operation: AuthOperation & { readonly type: 'roleGrantPermission' },
   ): StoreError | undefined {
-    if (!isValidRange(operation.permission)) return invalidManagement();
+    if (!isValidRange(operation.permission)) return invalidManagementError();
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
     const permission = copyPermission(operation.permission);
@@ -365,7 +365,7 @@ function isRoot(user: User): boolean {
   return user.roles.includes(rootName);
 }
 
-function invalidManagement(): StoreError {
+function invalidManagementError(): StoreError {
   return invalidArgument('invalid auth management');
 }
 

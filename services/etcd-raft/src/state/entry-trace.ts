@@ -2,7 +2,7 @@ import { isSampled, type Traceparent } from '@kubelab/telemetry';
 
 const traceFlag = 1;
 const flagsOffset = 1;
-const lengthAt = 2;
+const traceLengthOffset = 2;
 const traceAt = 3;
 const traceLength = 55;
 
@@ -12,7 +12,7 @@ const traceLength = 55;
  */
 export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
   if (data.byteLength < traceAt + traceLength) return undefined;
-  if (((data[flagsOffset] ?? 0) & traceFlag) === 0 || data[lengthAt] !== traceLength) return undefined;
+  if (((data[flagsOffset] ?? 0) & traceFlag) === 0 || data[traceLengthOffset] !== traceLength) return undefined;
   // The sampled flag is the lowest bit of the last hex digit. Return early for '0' (0x30), the common case,
   // to avoid creating a string.
   const lastDigit = data[traceAt + traceLength - 1] ?? 0;

@@ -316,8 +316,8 @@ export function readStrings(reader: ByteReader): readonly string[] {
   return Array.from({ length: reader.count() }, () => reader.text());
 }
 
-function pick<T>(options: readonly T[], index: number, label: string): T {
-  const value = options[index];
+function pick<T>(values: readonly T[], index: number, label: string): T {
+  const value = values[index];
   if (value === undefined) throw new BytesError(`${label} of unknown kind ${index}`);
   return value;
 }

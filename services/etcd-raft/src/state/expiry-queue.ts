@@ -43,14 +43,14 @@ export class ExpiryQueue<T> {
   }
 
   /**
-   * Returns at most `max` items that are due. Items that are then neither removed nor set again are
+   * Returns at most `countMax` items that are due. Items that are then neither removed nor set again are
    * returned once more after `retryMs`.
    */
-  take(nowMs: number, max: number, retryMs: number): readonly T[] {
+  take(nowMs: number, countMax: number, retryMs: number): readonly T[] {
     const dueItems: Item<T>[] = [];
     for (;;) {
       const top = this.#heap.peek();
-      if (top === undefined || top.atMs > nowMs || dueItems.length >= max) break;
+      if (top === undefined || top.atMs > nowMs || dueItems.length >= countMax) break;
       this.#heap.pop();
       if (this.#scheduledItems.get(top.id) === top) dueItems.push(top);
     }

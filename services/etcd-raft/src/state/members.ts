@@ -6,7 +6,7 @@ import type { BackendMeta } from '../mvcc/backend.js';
 import {
   isVoter,
   membersOf,
-  noMembers,
+  emptyConfiguration,
   readConfiguration,
   writeConfiguration,
 } from '../raft/configuration.js';
@@ -31,7 +31,7 @@ const configurationKey = 'configuration';
 export const noMember: MemberId = '0'.repeat(16);
 
 /** The first 8 bytes of SHA-256 over the texts, each preceded by its length. Never equals noMember. */
-function idOf(texts: readonly string[]): string {
+function hashToId(texts: readonly string[]): string {
   const writer = new ByteWriter();
   writeStrings(writer, texts);
   const id = createHash('sha256').update(writer.finish()).digest('hex').slice(0, 16);
@@ -40,7 +40,7 @@ function idOf(texts: readonly string[]): string {
 
 /** Id of a member of a new cluster. All members compute the same ids from the same flags. */
 export function initialMemberId(token: string, name: string, peerUrls: readonly string[]): MemberId {
-  return idOf(['member', token, name, ...[...peerUrls].sort()]);
+  return hashToId(['member', token, name, ...[...peerUrls].sort()]);
 }
 
 /**
@@ -48,11 +48,11 @@ export function initialMemberId(token: string, name: string, peerUrls: readonly 
  * and is added again gets a new id.
  */
 export function addedMemberId(clusterId: ClusterId, peerUrls: readonly string[], nonce: string): MemberId {
-  return idOf(['added', clusterId, nonce, ...[...peerUrls].sort()]);
+  return hashToId(['added', clusterId, nonce, ...[...peerUrls].sort()]);
 }
 
 export function initialClusterId(token: string, members: readonly MemberId[]): ClusterId {
-  return idOf(['cluster', token, ...[...members].sort()]);
+  return hashToId(['cluster', token, ...[...members].sort()]);
 }
 
 export function encodeMemberInfo(members: readonly MemberInfo[]): Uint8Array {
@@ -80,7 +80,7 @@ export class MemberTable {
   readonly #meta: () => BackendMeta;
   readonly #members = new Map<MemberId, StoredMember>();
   readonly #removed = new Set<MemberId>();
-  #configuration: Configuration = noMembers;
+  #configuration: Configuration = emptyConfiguration;
 
   constructor(meta: () => BackendMeta) {
     this.#meta = meta;
@@ -98,7 +98,7 @@ export class MemberTable {
     }
     for (const [key] of meta.entries(removedPrefix)) this.#removed.add(key.slice(removedPrefix.length));
     const stored = meta.get(configurationKey);
-    this.#configuration = stored === undefined ? noMembers : readConfiguration(new ByteReader(stored));
+    this.#configuration = stored === undefined ? emptyConfiguration : readConfiguration(new ByteReader(stored));
   }
 
   get configuration(): Configuration {

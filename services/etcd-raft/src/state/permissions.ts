@@ -18,7 +18,7 @@ export interface RangePermissions {
 
 export function mergePermissions(permissions: readonly Permission[]): RangePermissions {
   const intervalsFor = (access: 'read' | 'write') =>
-    merge(permissions.filter(({ type }) => type === access || type === 'readWrite').map(intervalOf));
+    mergeIntervals(permissions.filter(({ type }) => type === access || type === 'readWrite').map(intervalOf));
   return { read: intervalsFor('read'), write: intervalsFor('write') };
 }
 
@@ -50,14 +50,14 @@ function intervalOf({ key, rangeEnd }: KeyRange): Interval {
   return { begin: key, end: isUnbounded(rangeEnd) ? undefined : rangeEnd };
 }
 
-function merge(intervals: readonly Interval[]): readonly Interval[] {
-  const merged: { begin: Key; end: Key | undefined }[] = [];
+function mergeIntervals(intervals: readonly Interval[]): readonly Interval[] {
+  const mergedIntervals: { begin: Key; end: Key | undefined }[] = [];
   for (const { begin, end } of [...intervals].sort((a, b) => compareKeys(a.begin, b.begin))) {
-    const lastInterval = merged.at(-1);
-    if (lastInterval === undefined || compareEnds(lastInterval.end, begin) < 0) merged.push({ begin, end });
+    const lastInterval = mergedIntervals.at(-1);
+    if (lastInterval === undefined || compareEnds(lastInterval.end, begin) < 0) mergedIntervals.push({ begin, end });
     else if (compareEnds(lastInterval.end, end) < 0) lastInterval.end = end;
   }
-  return merged;
+  return mergedIntervals;
 }
 
 function compareEnds(a: Key | undefined, b: Key | undefined): number {

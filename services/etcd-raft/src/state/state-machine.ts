@@ -47,7 +47,7 @@ export class StoreState implements StateMachine {
   readonly alarms: AlarmTable;
   readonly members: MemberTable;
   readonly #nowMs: () => number;
-  readonly #listeners = new Set<(index: number) => void>();
+  readonly #applyListeners = new Set<(index: number) => void>();
   readonly #memberListeners = new Set<() => void>();
   /** The configuration at the last durable index, followed by all later ones. */
   #configurations: { readonly index: number; readonly configuration: Configuration }[] = [];
@@ -102,7 +102,7 @@ export class StoreState implements StateMachine {
   finishBatch(index: number): void {
     this.store.commit(index);
     this.#appliedIndex = index;
-    for (const listener of this.#listeners) listener(index);
+    for (const listener of this.#applyListeners) listener(index);
     if (!this.#membersChanged) return;
     this.#membersChanged = false;
     for (const listener of this.#memberListeners) listener();
@@ -133,8 +133,8 @@ export class StoreState implements StateMachine {
 
   /** `listener` is called after each batch. */
   onApplied(listener: (index: number) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    this.#applyListeners.add(listener);
+    return () => void this.#applyListeners.delete(listener);
   }
 
   /** `listener` is called when members were added, removed, or changed their addresses. */
@@ -160,7 +160,7 @@ export class StoreState implements StateMachine {
       case 'compact':
         return this.#checkCorruptAlarm() ?? this.auth.checkUser(origin);
       case 'leaseGrant':
-        return this.#checkCorruptAlarm() ?? this.#noSpaceError() ?? this.auth.checkUser(origin);
+        return this.#checkCorruptAlarm() ?? this.#checkNoSpaceAlarm() ?? this.auth.checkUser(origin);
       case 'leaseRevoke':
         return this.#checkCorruptAlarm() ?? checkLeaseKeys(command.id, 'write', origin, this);
       case 'auth':
@@ -180,7 +180,7 @@ export class StoreState implements StateMachine {
     return this.alarms.has('corrupt') ? storeError('corrupt') : undefined;
   }
 
-  #noSpaceError(): StoreError | undefined {
+  #checkNoSpaceAlarm(): StoreError | undefined {
     return this.alarms.has('noSpace') ? storeError('noSpace') : undefined;
   }
 
@@ -191,9 +191,9 @@ export class StoreState implements StateMachine {
       case 'compact':
         return this.#applyCompaction(index, command.revision);
       case 'leaseGrant':
-        return this.#outcome(index, this.lessor.grant(command.id, command.ttl, this.#nowMs()));
+        return this.#toResult(index, this.lessor.grant(command.id, command.ttl, this.#nowMs()));
       case 'leaseRevoke':
-        return this.#leaseRevoke(index, command.id, origin);
+        return this.#revokeLease(index, command.id, origin);
       case 'leaseCheckpoint':
         this.lessor.checkpoint(command.checkpoints, this.#nowMs());
         return this.#successResult(index);
@@ -202,7 +202,7 @@ export class StoreState implements StateMachine {
         else this.alarms.deactivate(command.memberId, command.alarm);
         return this.#successResult(index);
       case 'auth':
-        return this.#outcome(index, this.auth.apply(command.operation satisfies AuthOperation));
+        return this.#toResult(index, this.auth.apply(command.operation satisfies AuthOperation));
       case 'memberPublish':
         return this.#memberChangeResult(
           index,
@@ -220,7 +220,7 @@ export class StoreState implements StateMachine {
     if (request instanceof StoreError) return { type: 'refused', error: request };
     const error =
       this.#checkCorruptAlarm() ??
-      (mayPut(request) ? this.#noSpaceError() : undefined) ??
+      (mayPut(request) ? this.#checkNoSpaceAlarm() : undefined) ??
       checkTxnPermissions(request, origin, this);
     if (error !== undefined) return { type: 'refused', error };
     const result = this.store.txn(request, origin.trace);
@@ -231,10 +231,10 @@ export class StoreState implements StateMachine {
 
   #applyCompaction(index: number, revision: number): ApplyResult {
     const result = this.store.compact(revision);
-    return this.#outcome(index, result instanceof StoreError ? result : undefined);
+    return this.#toResult(index, result instanceof StoreError ? result : undefined);
   }
 
-  #leaseRevoke(index: number, id: bigint, { trace }: Origin): ApplyResult {
+  #revokeLease(index: number, id: bigint, { trace }: Origin): ApplyResult {
     const keys = this.lessor.revoke(id);
     if (keys instanceof StoreError) return { type: 'refused', error: keys };
     this.store.deleteKeys(keys, trace);
@@ -243,10 +243,10 @@ export class StoreState implements StateMachine {
 
   #memberChangeResult(index: number, memberExists: boolean): ApplyResult {
     this.#membersChanged ||= memberExists;
-    return this.#outcome(index, memberExists ? undefined : storeError('memberNotFound'));
+    return this.#toResult(index, memberExists ? undefined : storeError('memberNotFound'));
   }
 
-  #outcome(index: number, error: StoreError | undefined): ApplyResult {
+  #toResult(index: number, error: StoreError | undefined): ApplyResult {
     return error === undefined ? this.#successResult(index) : { type: 'refused', error };
   }
 

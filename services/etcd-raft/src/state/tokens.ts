@@ -52,8 +52,8 @@ export class Tokens {
     if (user === undefined || user.passwordRevision !== claims.passwordRevision) return undefined;
     this.#verified.delete(token);
     this.#verified.set(token, { ...claims, expiresAtMs: Math.max(claims.expiresAtMs, nowMs + tokenTtlMs) });
-    const [oldest] = this.#verified.keys();
-    if (oldest !== undefined && this.#verified.size > verifiedMax) this.#verified.delete(oldest);
+    const [oldestToken] = this.#verified.keys();
+    if (oldestToken !== undefined && this.#verified.size > verifiedMax) this.#verified.delete(oldestToken);
     return claims.user;
   }
 

@@ -44,7 +44,7 @@ export class SnapshotStore {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #log: Logger;
-  #latest: SnapshotFile | undefined;
+  #latestFile: SnapshotFile | undefined;
 
   constructor(disk: Disk, directory: string, log: Logger) {
     this.#disk = disk;
@@ -54,7 +54,7 @@ export class SnapshotStore {
 
   /** The newest snapshot that this process has written or verified. */
   get latest(): SnapshotFile | undefined {
-    return this.#latest;
+    return this.#latestFile;
   }
 
   /** Whether there are no snapshots at all, damaged ones included. */
@@ -78,11 +78,11 @@ export class SnapshotStore {
       await file.close();
     }
     await this.#publish(temporary, path);
-    return this.#noteLatest({ path, metadata, bytes: writer.bytes, checksum: writer.checksum });
+    return this.#updateLatest({ path, metadata, bytes: writer.bytes, checksum: writer.checksum });
   }
 
   /** Finds the newest undamaged snapshot. Damaged ones are logged and skipped. */
-  newest(): Promise<SnapshotFile | undefined> {
+  findNewestIntact(): Promise<SnapshotFile | undefined> {
     return this.load(async (chunks) => {
       for await (const _ of chunks);
     });
@@ -101,7 +101,7 @@ export class SnapshotStore {
       const reader = await SnapshotReader.open(this.#disk, path);
       try {
         await consume(verifiedChunks(reader));
-        if (reader.whole !== undefined) return this.#noteLatest(reader.whole);
+        if (reader.whole !== undefined) return this.#updateLatest(reader.whole);
       } catch (error) {
         if (!(error instanceof BytesError)) throw error;
       } finally {
@@ -156,11 +156,11 @@ export class SnapshotStore {
     }
     const path = this.#pathOf(offer.index);
     await this.#publish(partialPath, path);
-    return this.#noteLatest({ ...whole, path });
+    return this.#updateLatest({ ...whole, path });
   }
 
-  #noteLatest(file: SnapshotFile): SnapshotFile {
-    if (file.metadata.index >= (this.#latest?.metadata.index ?? 0)) this.#latest = file;
+  #updateLatest(file: SnapshotFile): SnapshotFile {
+    if (file.metadata.index >= (this.#latestFile?.metadata.index ?? 0)) this.#latestFile = file;
     return file;
   }
 

@@ -141,12 +141,12 @@ export class Wal {
     }
     const { hardState, snapshot, entries } = replay;
     const lastSegment = segments.at(-1);
-    const opened =
+    const activeSegment =
       lastSegment === undefined
         ? await createSegment(disk, directory, 1)
         : { segment: lastSegment, file: await disk.open(lastSegment.path) };
-    if (lastSegment === undefined) segments.push(opened.segment);
-    const wal = new Wal({ disk, directory, segments, file: opened.file, position, size }, hardState);
+    if (lastSegment === undefined) segments.push(activeSegment.segment);
+    const wal = new Wal({ disk, directory, segments, file: activeSegment.file, position, size }, hardState);
     // The segment is new, or the process crashed before it wrote the segment's head.
     if (position === 0) await wal.#writeHead();
     return { wal, contents: { hardState, snapshot, entries } };
@@ -170,9 +170,9 @@ export class Wal {
   /** Removes segments whose entries are all at or before `index`. */
   async releaseTo(index: number): Promise<void> {
     while (this.#segments.length > 1) {
-      const [oldest] = this.#segments;
-      if (oldest === undefined || oldest.lastIndex > index) return;
-      await this.#disk.remove(oldest.path);
+      const [oldestSegment] = this.#segments;
+      if (oldestSegment === undefined || oldestSegment.lastIndex > index) return;
+      await this.#disk.remove(oldestSegment.path);
       await this.#disk.syncDirectory(this.#directory);
       this.#segments = this.#segments.slice(1);
     }

@@ -77,7 +77,7 @@ const { txn } = fc.letrec<{ txn: TxnRequest; operation: Operation }>((tie) => ({
     { weight: 1, arbitrary: putWithIgnoreFlags },
     { weight: 3, arbitrary: deletion },
     { weight: 3, arbitrary: rangeOperation },
-    { weight: 1, arbitrary: tie('txn').map((nested): Operation => ({ type: 'txn', ...nested })) },
+    { weight: 1, arbitrary: tie('txn').map((nestedTxn): Operation => ({ type: 'txn', ...nestedTxn })) },
   ),
   txn: fc.record({
     compare: fc.array(compare, { maxLength: 2 }),

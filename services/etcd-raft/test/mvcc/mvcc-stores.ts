@@ -97,7 +97,7 @@ export function openLmdb(directory: string, remove: () => void): TestStore {
   return openStore(backend, () => openLmdb(directory, remove), remove);
 }
 
-const lmdb: BackendKind = {
+const lmdbKind: BackendKind = {
   name: 'lmdb',
   isDurable: true,
   open: () => {
@@ -106,7 +106,7 @@ const lmdb: BackendKind = {
   },
 };
 
-export const kinds: readonly BackendKind[] = [memoryKind, lmdb];
+export const backendKinds: readonly BackendKind[] = [memoryKind, lmdbKind];
 
 export function txnRequest(...success: readonly Operation[]): TxnRequest {
   return { compare: [], success, failure: [] };

@@ -26,20 +26,20 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     });
     await new Promise((resolve) => child.once('close', resolve));
     const { store, dispose } = openLmdb(directory, () => undefined);
-    const index = store.appliedIndex;
-    t.ok(index >= reportedIndex, `${index} of at least ${reportedIndex} commits`);
-    t.ok(index > previousIndex);
-    t.equal(store.durableIndex, index);
+    const appliedIndex = store.appliedIndex;
+    t.ok(appliedIndex >= reportedIndex, `${appliedIndex} of at least ${reportedIndex} commits`);
+    t.ok(appliedIndex > previousIndex);
+    t.equal(store.durableIndex, appliedIndex);
     const readNumber = (key: string): number => {
       const result = store.range({ key: bytes(key) });
       return 'kvs' in result ? Number(text(result.kvs[0]?.value ?? bytes(''))) : Number.NaN;
     };
-    t.equal(readNumber('n'), index);
-    t.equal(readNumber('sum'), (index * (index + 1)) / 2);
-    t.equal(Number(text(store.meta.get('n') ?? bytes(''))), index, 'the metadata is from the same commit');
-    t.equal(store.revision, 1 + 2 * index);
+    t.equal(readNumber('n'), appliedIndex);
+    t.equal(readNumber('sum'), (appliedIndex * (appliedIndex + 1)) / 2);
+    t.equal(Number(text(store.meta.get('n') ?? bytes(''))), appliedIndex, 'the metadata is from the same commit');
+    t.equal(store.revision, 1 + 2 * appliedIndex);
     await store.physicallyCompacted();
-    previousIndex = index;
+    previousIndex = appliedIndex;
     await dispose();
   }
   rmSync(directory, { recursive: true });

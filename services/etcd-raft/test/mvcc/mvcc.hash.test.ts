@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { bytes, kinds, put, remove, txnRequest } from './mvcc-stores.js';
+import { bytes, backendKinds, put, remove, txnRequest } from './mvcc-stores.js';
 
 t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
@@ -19,7 +19,7 @@ async function hashKv(store: MvccStore, revision: number): Promise<number | stri
 }
 
 // The expected hashes come from Debian's etcd 3.4.23 (etcdctl endpoint hashkv) after the same requests.
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(`${kind.name}: hashKv matches etcd, also after compaction and when empty`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 200; index += 1)
@@ -44,7 +44,7 @@ for (const kind of kinds)
   });
 
 t.test('hash() covers the metadata, too', async (t) => {
-  const [firstFixture, secondFixture] = [kinds, kinds].map(([kind]) => kind?.open());
+  const [firstFixture, secondFixture] = [backendKinds, backendKinds].map(([kind]) => kind?.open());
   if (firstFixture === undefined || secondFixture === undefined) throw new Error('there is no backend');
   t.strictSame(firstFixture.store.hashSync(), secondFixture.store.hashSync());
   firstFixture.store.meta.put('lease/1', bytes('x'));

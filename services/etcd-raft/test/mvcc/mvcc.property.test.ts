@@ -7,7 +7,7 @@ import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { validateTxn } from '../../src/mvcc/txn.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model } from './mvcc-model.js';
-import { type BackendKind, bytes, allKeys, kinds, type TestStore, text } from './mvcc-stores.js';
+import { type BackendKind, bytes, allKeys, backendKinds, type TestStore, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -73,40 +73,40 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
     expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`),
     'events',
   );
-  const leased = [...model.stateAt(model.revision).values()].filter((kv) => kv.lease > 0n);
+  const leasedKvs = [...model.stateAt(model.revision).values()].filter((kv) => kv.lease > 0n);
   assertSame(
     [...leases.leaseByKey].map(([key, id]) => `${key} ${id}`).sort(),
-    leased.map((kv) => `${text(kv.key)} ${kv.lease}`).sort(),
+    leasedKvs.map((kv) => `${text(kv.key)} ${kv.lease}`).sort(),
     'leases',
   );
 }
 
 async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Promise<void> {
-  let opened = kind.open();
+  let fixture = kind.open();
   try {
     const model = new Model();
-    for (const [index, action] of steps.entries()) await applyStep(opened, model, action, index + 1);
-    assertSameHistory(opened, model);
-    opened.store.commit(steps.length + 1);
-    const hash = opened.store.hashSync();
-    assertSame(await opened.store.hash(), hash, 'hash in pieces');
-    await opened.store.physicallyCompacted();
-    assertSame(opened.store.hashSync(), hash, 'hash after the physical compaction');
-    assertSameHistory(opened, model);
+    for (const [index, action] of steps.entries()) await applyStep(fixture, model, action, index + 1);
+    assertSameHistory(fixture, model);
+    fixture.store.commit(steps.length + 1);
+    const hash = fixture.store.hashSync();
+    assertSame(await fixture.store.hash(), hash, 'hash in pieces');
+    await fixture.store.physicallyCompacted();
+    assertSame(fixture.store.hashSync(), hash, 'hash after the physical compaction');
+    assertSameHistory(fixture, model);
     if (!kind.isDurable) return;
-    opened = await opened.reopen();
-    assertSame(opened.store.appliedIndex, steps.length + 1, 'appliedIndex');
-    assertSame(opened.store.durableIndex, steps.length + 1, 'durableIndex');
-    assertSame(opened.store.hashSync(), hash, 'hash after reopening');
-    assertSameHistory(opened, model);
-    await opened.store.defragment();
-    assertSameHistory(opened, model);
+    fixture = await fixture.reopen();
+    assertSame(fixture.store.appliedIndex, steps.length + 1, 'appliedIndex');
+    assertSame(fixture.store.durableIndex, steps.length + 1, 'durableIndex');
+    assertSame(fixture.store.hashSync(), hash, 'hash after reopening');
+    assertSameHistory(fixture, model);
+    await fixture.store.defragment();
+    assertSameHistory(fixture, model);
   } finally {
-    await opened.dispose();
+    await fixture.dispose();
   }
 }
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(`${kind.name}: responses, history and events match a naive model`, async (t) => {
     const property = fc.asyncProperty(fc.array(stepArbitrary, { minLength: 10, maxLength: 60 }), (steps) =>
       checkAgainstModel(kind, steps),

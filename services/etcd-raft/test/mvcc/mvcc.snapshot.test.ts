@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
-import { bytes, allKeys, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { bytes, allKeys, backendKinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -19,8 +19,8 @@ function* rechunk(chunks: Iterable<Uint8Array>, chunkBytes: number): Generator<U
   for (let index = 0; index < whole.byteLength; index += chunkBytes) yield whole.subarray(index, index + chunkBytes);
 }
 
-for (const sourceKind of kinds)
-  for (const to of kinds)
+for (const sourceKind of backendKinds)
+  for (const to of backendKinds)
     t.test(`${sourceKind.name} to ${to.name}: a snapshot is not affected by writes while it is read`, async (t) => {
       const steps = fc.array(stepArbitrary, { maxLength: 40 });
       const property = fc.asyncProperty(
@@ -58,7 +58,7 @@ for (const sourceKind of kinds)
       await t.resolves(fc.assert(property, { numRuns }));
     });
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(
     `${kind.name}: a snapshot comes in chunks of about 256 KiB; compaction waits for its reader`,
     async (t) => {
@@ -96,7 +96,7 @@ for (const kind of kinds)
     },
   );
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(
     `${kind.name}: a damaged, truncated or foreign snapshot is refused, and leaves an empty store`,
     async (t) => {
@@ -119,27 +119,27 @@ for (const kind of kinds)
         Buffer.concat([whole, whole]),
       ];
       for (const invalidSnapshot of invalidSnapshots) {
-        let opened = kind.open();
-        opened.store.txn(txnRequest(put('old', '')), undefined);
-        opened.store.commit(5);
+        let fixture = kind.open();
+        fixture.store.txn(txnRequest(put('old', '')), undefined);
+        fixture.store.commit(5);
         // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
         const name =
           invalidSnapshot[12] === whole[12] || invalidSnapshot.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
-        await t.rejects(opened.store.restore([invalidSnapshot]), { name });
+        await t.rejects(fixture.store.restore([invalidSnapshot]), { name });
         t.match(
-          opened.store.range(allKeys),
+          fixture.store.range(allKeys),
           { code: 'unavailable' },
           'reads are not served from a partly restored state',
         );
-        opened = await opened.reopen();
-        t.equal(opened.store.revision, 1);
-        t.equal(opened.store.durableIndex, 0);
-        await opened.dispose();
+        fixture = await fixture.reopen();
+        t.equal(fixture.store.revision, 1);
+        t.equal(fixture.store.durableIndex, 0);
+        await fixture.dispose();
       }
     },
   );
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(`${kind.name}: defragmentation releases the space that compaction freed`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 6000; index += 1) store.txn(txnRequest(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
@@ -157,7 +157,7 @@ for (const kind of kinds)
     await dispose();
   });
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(`${kind.name}: reading a snapshot fails while the state is replaced`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 50; index += 1) store.txn(txnRequest(put('k', `${index}`)), undefined);
@@ -186,7 +186,7 @@ for (const kind of kinds)
     await dispose();
   });
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(`${kind.name}: a snapshot that reuses its memory has the same bytes`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 400; index += 1)
@@ -204,10 +204,10 @@ for (const kind of kinds)
     await dispose();
   });
 
-for (const kind of kinds.filter(({ isDurable }) => isDurable))
+for (const kind of backendKinds.filter(({ isDurable }) => isDurable))
   t.test(`${kind.name}: a write between two concurrent defragmentations is kept`, async (t) => {
-    const opened = kind.open();
-    const { store } = opened;
+    const fixture = kind.open();
+    const { store } = fixture;
     store.txn(txnRequest(put('before', 'x')), undefined);
     store.commit(1);
     const defragmentations = [store.defragment(), store.defragment()];
@@ -216,7 +216,7 @@ for (const kind of kinds.filter(({ isDurable }) => isDurable))
     store.commit(2);
     await Promise.all(defragmentations);
     const hash = store.hashSync();
-    const reopened = await opened.reopen();
+    const reopened = await fixture.reopen();
     t.strictSame(reopened.store.hashSync(), hash);
     await reopened.dispose();
   });

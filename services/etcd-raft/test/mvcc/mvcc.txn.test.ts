@@ -1,12 +1,12 @@
 import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { bytes, allKeys, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { bytes, allKeys, backendKinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
-const [memoryBackend] = kinds;
+const [memoryBackend] = backendKinds;
 if (memoryBackend === undefined) throw new Error('there is no backend in memory');
 
-const nested = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...txnRequest(...success) });
+const nestedTxn = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...txnRequest(...success) });
 const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
   compare: [],
   success: [],
@@ -19,17 +19,17 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
     withFailureBranch(put('a', '1'), put('a', '2')),
     txnRequest(put('b', '1'), remove('a', 'c')),
     txnRequest(remove('a'), put('a', '1')),
-    txnRequest(put('a', '1'), nested(put('a', '2'))),
-    txnRequest(nested(put('a', '1')), nested(put('a', '2'))),
-    txnRequest(put('a', '1'), nested(nested(remove('a')))),
-    txnRequest(nested(remove('a')), nested(put('a', '1'))),
+    txnRequest(put('a', '1'), nestedTxn(put('a', '2'))),
+    txnRequest(nestedTxn(put('a', '1')), nestedTxn(put('a', '2'))),
+    txnRequest(put('a', '1'), nestedTxn(nestedTxn(remove('a')))),
+    txnRequest(nestedTxn(remove('a')), nestedTxn(put('a', '1'))),
   ];
   for (const txn of invalidTxns) t.match(validateTxn(txn), { code: 'duplicateKey' });
   const validTxns: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
     txnRequest({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
     txnRequest(remove('a', 'c'), remove('b')),
-    txnRequest(nested(put('a', '1')), nested(remove('a'))),
+    txnRequest(nestedTxn(put('a', '1')), nestedTxn(remove('a'))),
     txnRequest(put('a', '1'), remove('b', 'a')),
   ];
   for (const txn of validTxns) t.equal(validateTxn(txn), undefined);
@@ -41,8 +41,8 @@ t.test('a transaction has at most 128 operations, including the longer nested br
   t.equal(validateTxn(txnRequest(...puts(128))), undefined);
   t.match(validateTxn(txnRequest(...puts(129))), { message });
   t.match(validateTxn(withFailureBranch(...puts(129))), { message });
-  t.equal(validateTxn(txnRequest(put('x', ''), nested(...puts(126)))), undefined);
-  t.match(validateTxn(txnRequest(put('x', ''), nested(...puts(127)))), { message });
+  t.equal(validateTxn(txnRequest(put('x', ''), nestedTxn(...puts(126)))), undefined);
+  t.match(validateTxn(txnRequest(put('x', ''), nestedTxn(...puts(127)))), { message });
 });
 
 t.test("invalid arguments get etcd's error messages", async (t) => {
@@ -68,7 +68,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
       'keyNotFound',
     ],
     [txnRequest(put('b', '1'), { type: 'range', key: bytes('a'), revision: 9 }), 'futureRevision'],
-    [txnRequest(put('b', '1'), nested(put('c', '1', 77n))), 'leaseNotFound'],
+    [txnRequest(put('b', '1'), nestedTxn(put('c', '1', 77n))), 'leaseNotFound'],
   ];
   for (const [txn, code] of invalidTxns) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
@@ -128,15 +128,15 @@ t.test('one transaction can delete all keys and put them again, in one revision'
 });
 
 t.test('each revision keeps the trace context of its write', async (t) => {
-  for (const kind of kinds) {
-    let opened = kind.open();
+  for (const kind of backendKinds) {
+    let fixture = kind.open();
     const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
-    opened.store.txn(txnRequest(put('a', '1')), trace);
-    opened.store.txn(txnRequest(put('a', '2')), undefined);
-    opened.store.deleteKeys([bytes('a')], trace);
-    opened.store.commit(1);
-    if (kind.isDurable) opened = await opened.reopen();
-    const changes = opened.store.readChanges(allKeys, { from: 1, eventsMax: 10, prevKv: false });
+    fixture.store.txn(txnRequest(put('a', '1')), trace);
+    fixture.store.txn(txnRequest(put('a', '2')), undefined);
+    fixture.store.deleteKeys([bytes('a')], trace);
+    fixture.store.commit(1);
+    if (kind.isDurable) fixture = await fixture.reopen();
+    const changes = fixture.store.readChanges(allKeys, { from: 1, eventsMax: 10, prevKv: false });
     if (changes instanceof StoreError) throw changes;
     t.strictSame(
       changes.events.map(({ type, kv }) => [type, kv.trace]),
@@ -146,6 +146,6 @@ t.test('each revision keeps the trace context of its write', async (t) => {
         ['delete', trace],
       ],
     );
-    await opened.dispose();
+    await fixture.dispose();
   }
 });

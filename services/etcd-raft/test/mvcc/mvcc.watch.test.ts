@@ -6,11 +6,11 @@ import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { range, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { bytes, allKeys, kinds, nextTurn, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { bytes, allKeys, backendKinds, nextTurn, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
-const [memoryBackend] = kinds;
+const [memoryBackend] = backendKinds;
 if (memoryBackend === undefined) throw new Error('there is no backend in memory');
 
 type Response = Parameters<WatchSink['deliver']>[0];
@@ -204,7 +204,7 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
   }
 }
 
-for (const kind of kinds)
+for (const kind of backendKinds)
   t.test(`${kind.name}: a slow reader delays no other watch, and catches up from history`, async (t) => {
     const { store, dispose } = kind.open();
     const slow = new Reader();
@@ -281,14 +281,14 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   store.compact(6);
   store.commit(1);
   await store.physicallyCompacted();
-  const [late, earlyReader] = [new Reader(), new Reader()];
+  const [lateReader, earlyReader] = [new Reader(), new Reader()];
   store.watchHub.watch({ key: bytes('a'), startRevision: 5 }, earlyReader);
-  store.watchHub.watch({ key: bytes('a'), startRevision: 6 }, late);
+  store.watchHub.watch({ key: bytes('a'), startRevision: 6 }, lateReader);
   await waitUntilSynced(store);
   const message = 'etcdserver: mvcc: required revision has been compacted';
   t.strictSame(earlyReader.cancelReasons, [{ compactRevision: 6, message }]);
   t.strictSame(earlyReader.responses, []);
-  t.strictSame(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
+  t.strictSame(lateReader.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
   await dispose();
 });
 
@@ -313,9 +313,9 @@ t.test(
   'progress is sent on request once the watch has caught up, and to idle watches at each tick',
   async (t) => {
     const { store, dispose } = memoryBackend.open();
-    const [requesting, idle, busyReader] = [new Reader(), new Reader(), new Reader()];
+    const [requesting, idleReader, busyReader] = [new Reader(), new Reader(), new Reader()];
     const watch = store.watchHub.watch({ key: bytes('a') }, requesting);
-    store.watchHub.watch({ key: bytes('b'), progressNotify: true }, idle);
+    store.watchHub.watch({ key: bytes('b'), progressNotify: true }, idleReader);
     store.watchHub.watch({ key: bytes('a'), progressNotify: true }, busyReader);
     watch.requestProgress();
     t.equal(requesting.responses[0]?.header.revision, 1);
@@ -325,7 +325,7 @@ t.test(
     watch.requestProgress();
     store.watchHub.tick();
     t.strictSame(
-      idle.responses.map(({ header, events }) => [header.revision, events.length]),
+      idleReader.responses.map(({ header, events }) => [header.revision, events.length]),
       [[2, 0]],
     );
     t.equal(busyReader.responses.length, 1, 'a watch that got events gets no progress');

@@ -15,8 +15,8 @@ t.test('values stay intact when their slab is compressed, and when they move to 
   const isIntact = ({ placed: { slab, offset, bodyLength }, body }: ReturnType<typeof storeValue>) =>
     slab !== undefined && body.equals(slab.bytes.subarray(offset, offset + bodyLength));
   const values = Array.from({ length: 4_000 }, (_, index) => storeValue(Buffer.alloc(1_000, `${index} `)));
-  const noise = storeValue(randomBytes(300_000));
-  const slabs = [values[2_000], values.at(-1), noise].map((entry) => entry?.placed.slab);
+  const randomValue = storeValue(randomBytes(300_000));
+  const slabs = [values[2_000], values.at(-1), randomValue].map((entry) => entry?.placed.slab);
   const originalBuffers = slabs.map((slab) => slab?.bytes);
   t.notOk(arena.packNext(), 'recently used slabs are not compressed');
   while (arena.packNext());
@@ -25,7 +25,7 @@ t.test('values stay intact when their slab is compressed, and when they move to 
     [true, false, false],
     'a full slab is compressed, but not the slab being filled or a slab of random data',
   );
-  t.ok([...values, noise, storeValue(Buffer.from('later'))].every(isIntact));
+  t.ok([...values, randomValue, storeValue(Buffer.from('later'))].every(isIntact));
 
   const retainedValues = values.filter((_, index) => index % 10 === 0);
   for (const { placed } of values.filter((_, index) => index % 10 !== 0))

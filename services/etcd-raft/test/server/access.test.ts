@@ -84,15 +84,15 @@ t.test('the chaos controller can only access keys under /kubelab-verdict/', asyn
     keyPem: '',
     identity: { commonName, organizations: ['kubelab:operators'] },
   });
-  const listening = await serveWire(context, {
+  const listener = await serveWire(context, {
     address: { host: '127.0.0.1', port: 0 },
     tls: tlsOf('etcd-raft-0'),
-    services: [storeService({ server, leaderElsewhere: () => undefined })],
+    services: [storeService({ server, remoteLeaderName: () => undefined })],
   });
-  const store = connectStore(context, { addresses: [listening.address], tls: tlsOf('kubelab:chaos-0') });
+  const store = connectStore(context, { addresses: [listener.address], tls: tlsOf('kubelab:chaos-0') });
   t.teardown(async () => {
     await store.close();
-    await listening.close();
+    await listener.close();
     await close();
   });
   const put = (key: string) => ({ type: 'put' as const, key: bytes(key), value: bytes('v') });
@@ -121,7 +121,7 @@ t.test('a node may call only the health check, and the dashboard only read metho
   const { server, close } = openSoloServer(world, silentTelemetry(world, 'etcd-raft', 'access-test'));
   const node = { commonName: 'system:node:node-1', organizations: ['system:nodes'] };
   const dashboard = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
-  const wire = storeService({ server, leaderElsewhere: () => undefined });
+  const wire = storeService({ server, remoteLeaderName: () => undefined });
   const wireMethods = [...Object.keys(wire.unary ?? {}), ...Object.keys(wire.stream ?? {})];
   const methods = [...gatewayHandlers(server).map(({ path }) => path), ...wireMethods];
   for (const method of wireMethods)

@@ -25,33 +25,33 @@ function setUp() {
     const index = 'commit' in message ? message.commit : 0;
     sent.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
   };
-  const news = new CommitNotifier(simulation.world('a'), { send });
-  return { news, sent, runUntil: (untilMs: number) => simulation.run({ untilMs }) };
+  const notifier = new CommitNotifier(simulation.world('a'), { send });
+  return { notifier, sent, runUntil: (untilMs: number) => simulation.run({ untilMs }) };
 }
 
 t.test('the commit of a single write is sent immediately', async (t) => {
-  const { news, sent, runUntil } = setUp();
-  news.send(commitMessage(1));
+  const { notifier, sent, runUntil } = setUp();
+  notifier.send(commitMessage(1));
   t.strictSame(sent, [], 'the message waits for the next event loop turn, so that client responses go first');
   await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0']);
 });
 
 t.test('the commit index is sent with the next entries, or alone after the last write', async (t) => {
-  const { news, sent, runUntil } = setUp();
-  news.send(commitMessage(1));
+  const { notifier, sent, runUntil } = setUp();
+  notifier.send(commitMessage(1));
   await runUntil(1);
-  news.send(commitMessage(2));
-  news.send(appendMessage(2));
-  news.send(commitMessage(3));
+  notifier.send(commitMessage(2));
+  notifier.send(appendMessage(2));
+  notifier.send(commitMessage(3));
   await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
 t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
-  const { news, sent, runUntil } = setUp();
-  news.send(commitMessage(1));
-  news.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
+  const { notifier, sent, runUntil } = setUp();
+  notifier.send(commitMessage(1));
+  notifier.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
   await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
 });

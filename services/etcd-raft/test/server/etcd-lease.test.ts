@@ -84,9 +84,9 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
       cluster.crash(oldLeader);
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
       const deletedAtMs = await waitForDeletion(cluster, 'x');
-      const livedMs = deletedAtMs - renewedMs;
-      t.ok(livedMs >= 5_000, `lived ${livedMs} ms`);
-      t.ok(livedMs < 5_000 + 6 * electionTimeoutMs + revokeDelayMs, `lived ${livedMs} ms`);
+      const lifetimeMs = deletedAtMs - renewedMs;
+      t.ok(lifetimeMs >= 5_000, `lived ${lifetimeMs} ms`);
+      t.ok(lifetimeMs < 5_000 + 6 * electionTimeoutMs + revokeDelayMs, `lived ${lifetimeMs} ms`);
     });
   }
 });

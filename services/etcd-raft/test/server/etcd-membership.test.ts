@@ -21,7 +21,7 @@ async function listMembers(cluster: EtcdCluster, server = cluster.leader()) {
   return (await server.memberList({ linearizable: true }, caller())).members;
 }
 
-async function idOf(cluster: EtcdCluster, name: string): Promise<string> {
+async function findMemberId(cluster: EtcdCluster, name: string): Promise<string> {
   const member = (await listMembers(cluster)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
   return member?.id ?? '0'.repeat(16);
 }
@@ -91,7 +91,7 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     );
 
     const oldLeader = cluster.leaderName() ?? '';
-    await cluster.server('d').memberRemove(await idOf(cluster, oldLeader), caller());
+    await cluster.server('d').memberRemove(await findMemberId(cluster, oldLeader), caller());
     cluster.crash(oldLeader);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal((await listMembers(cluster)).length, 3);
@@ -124,13 +124,13 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       'etcdserver: unhealthy cluster',
     );
     const [firstName = '', secondName = ''] = memberNames.filter((name) => cluster.server(name) !== server);
-    await server.memberRemove(await idOf(cluster, firstName), caller());
+    await server.memberRemove(await findMemberId(cluster, firstName), caller());
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal(
-      await rejectionMessage(server.memberRemove(await idOf(cluster, secondName), caller())),
+      await rejectionMessage(server.memberRemove(await findMemberId(cluster, secondName), caller())),
       'etcdserver: re-configuration failed due to not enough started members',
     );
-    await server.memberRemove(await idOf(cluster, 'd'), caller());
+    await server.memberRemove(await findMemberId(cluster, 'd'), caller());
     t.equal((await listMembers(cluster)).length, 2);
   });
 });
@@ -139,7 +139,7 @@ t.test('while a member is down, no voter is added, and only that member can be r
   const cluster = await startCluster(6);
   await cluster.run(async () => {
     const [crashedName = '', up = ''] = memberNames.filter((name) => name !== cluster.leaderName());
-    const ids = { down: await idOf(cluster, crashedName), up: await idOf(cluster, up) };
+    const ids = { down: await findMemberId(cluster, crashedName), up: await findMemberId(cluster, up) };
     cluster.crash(crashedName);
     const tryAddMember = (host: string, isLearner: boolean) =>
       rejectionMessage(cluster.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
@@ -158,7 +158,7 @@ t.test('leadership is transferred to the named member', async (t) => {
   const cluster = await startCluster(4);
   await cluster.run(async () => {
     const to = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
-    await cluster.leader().moveLeader(await idOf(cluster, to), caller());
+    await cluster.leader().moveLeader(await findMemberId(cluster, to), caller());
     await cluster.waitUntil(() => cluster.leaderName() === to);
     t.equal(await rejectionMessage(cluster.server(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
@@ -167,13 +167,13 @@ t.test('leadership is transferred to the named member', async (t) => {
 t.test('peer URLs can be updated, and replication resumes once they are correct again', async (t) => {
   const cluster = await startCluster(5);
   await cluster.run(async () => {
-    const moved = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
-    const id = await idOf(cluster, moved);
+    const followerName = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
+    const id = await findMemberId(cluster, followerName);
     await cluster.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
     const updatedMember = (await listMembers(cluster)).find((member) => member.id === id);
-    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), moved]);
-    await cluster.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
+    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), followerName]);
+    await cluster.leader().memberUpdate({ id, peerUrls: urlOf(followerName) }, caller());
     await cluster.leader().txn(txnOf(put('k', '1')), caller());
-    t.equal(await readValue(cluster.server(moved), 'k'), '1');
+    t.equal(await readValue(cluster.server(followerName), 'k'), '1');
   });
 });

@@ -141,7 +141,7 @@ interface WatchRecorder {
   readonly events: StoreEvent[];
   readonly sink: WatchSink;
   cancelReason: string;
-  notices: number;
+  progressCount: number;
 }
 
 function watcher(): WatchRecorder {
@@ -149,11 +149,11 @@ function watcher(): WatchRecorder {
   const recorder: WatchRecorder = {
     events,
     cancelReason: '',
-    notices: 0,
+    progressCount: 0,
     sink: {
       deliver: (response) => {
         events.push(...response.events);
-        if (response.events.length === 0) recorder.notices += 1;
+        if (response.events.length === 0) recorder.progressCount += 1;
         return true;
       },
       writable: async () => undefined,
@@ -172,8 +172,8 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
     const past = watcher();
     server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, caller(), past.sink);
-    const idle = watcher();
-    server.watch({ key: bytes('none'), progressNotify: true }, caller(), idle.sink);
+    const idleWatch = watcher();
+    server.watch({ key: bytes('none'), progressNotify: true }, caller(), idleWatch.sink);
     await server.txn(txnOf(put('k', '4')), caller());
     await cluster.waitUntil(() => past.events.length === 4);
     t.strictSame(
@@ -184,12 +184,12 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
       past.events.map(({ prevKv }) => text(prevKv?.value)),
       ['', '1', '2', '3'],
     );
-    await cluster.waitUntil(() => idle.notices > 1);
+    await cluster.waitUntil(() => idleWatch.progressCount > 1);
     await server.compact({ revision: 4, physical: false }, caller());
-    const late = watcher();
-    server.watch({ key: bytes('k'), startRevision: 2 }, caller(), late.sink);
-    await cluster.waitUntil(() => late.cancelReason !== '');
-    t.equal(late.cancelReason, '4 etcdserver: mvcc: required revision has been compacted');
+    const compactedWatch = watcher();
+    server.watch({ key: bytes('k'), startRevision: 2 }, caller(), compactedWatch.sink);
+    await cluster.waitUntil(() => compactedWatch.cancelReason !== '');
+    t.equal(compactedWatch.cancelReason, '4 etcdserver: mvcc: required revision has been compacted');
     const [name] = [...cluster.members].find(([, member]) => member.server === server) ?? [''];
     await cluster.members.get(name)?.stop();
     t.equal(past.cancelReason, '0 etcdserver: server stopped');

@@ -31,16 +31,16 @@ async function waitForCandidates(name: string, count: number): Promise<void> {
 t.test('a lock has one holder, and passes to the next client on unlock or loss of the lease', async (t) => {
   const events: string[] = [];
   const name = bytes('mutex');
-  const lock = async (who: string, leaseId: bigint) => {
+  const acquireLock = async (who: string, leaseId: bigint) => {
     const { key } = await member.request(lockMethods.lock, { name, lease: leaseId });
     events.push(`${who} has it`);
     return key;
   };
   const [leaseOfA, leaseOfB] = [await grantLease(), await grantLease()];
-  const key = await lock('a', leaseOfA);
-  const lockOfB = lock('b', leaseOfB);
+  const key = await acquireLock('a', leaseOfA);
+  const lockOfB = acquireLock('b', leaseOfB);
   await waitForCandidates('mutex', 2);
-  const lockOfC = lock('c', 0n);
+  const lockOfC = acquireLock('c', 0n);
   await waitForCandidates('mutex', 3);
   events.push('a unlocks');
   await member.request(lockMethods.unlock, { key });
@@ -110,7 +110,7 @@ t.test('watches continue when their client sends no further requests', async (t)
 
 const int64Max = 2n ** 63n - 1n;
 /** Encodes a message whose fields are all int64. */
-const int64s = (fields: Readonly<Record<number, bigint>>) => {
+const encodeInt64Fields = (fields: Readonly<Record<number, bigint>>) => {
   const writer = new protobuf.ProtobufWriter();
   for (const [id, value] of Object.entries(fields).toReversed()) {
     writer.bigVarint(BigInt.asUintN(64, value));
@@ -133,13 +133,13 @@ t.test('integers above 2^53 are handled, and unknown enum values are rejected', 
     ['sort_order', { 5: 9n }, /INVALID_ARGUMENT: etcdserver: invalid sort option/],
     ['sort_target', { 6: 9n }, /INVALID_ARGUMENT: etcdserver: invalid sort option/],
   ] as const) {
-    const response = search(Buffer.concat([key, int64s(fields)]));
+    const response = search(Buffer.concat([key, encodeInt64Fields(fields)]));
     if (expected instanceof RegExp) await t.rejects(response, { message: expected }, name);
     else t.match(await response, expected, name);
   }
   const { grant } = leaseMethods;
-  const long = { ...grant, request: { ...grant.request, encode: () => int64s({ 1: int64Max }) } };
-  await t.rejects(member.request(long, {}), { message: /OUT_OF_RANGE: etcdserver: too large lease TTL/ });
+  const oversizedGrant = { ...grant, request: { ...grant.request, encode: () => encodeInt64Fields({ 1: int64Max }) } };
+  await t.rejects(member.request(oversizedGrant, {}), { message: /OUT_OF_RANGE: etcdserver: too large lease TTL/ });
 });
 
 t.test('watches handle an int64 id and a negative start revision, and ignore unknown filters', async (t) => {
@@ -170,10 +170,10 @@ t.test('watches handle an int64 id and a negative start revision, and ignore unk
 
 t.test("the gateway's message size limit follows maxRequestBytes", async (t) => {
   const largeLimitMember = await startGrpcMember(t.testdir(), { maxRequestBytes: 4 * 2 ** 20 });
-  const large = { key: bytes('large'), value: new Uint8Array(3 * 2 ** 20) };
+  const largePut = { key: bytes('large'), value: new Uint8Array(3 * 2 ** 20) };
   const { put: method } = etcdServices.kvMethods;
-  await t.rejects(member.request(method, large), { code: grpcCodes.resourceExhausted });
+  await t.rejects(member.request(method, largePut), { code: grpcCodes.resourceExhausted });
   // The message passed the gateway and reached the server, which has its own limit.
-  await t.rejects(largeLimitMember.request(method, large), { message: /etcdserver: request is too large/ });
+  await t.rejects(largeLimitMember.request(method, largePut), { message: /etcdserver: request is too large/ });
   await largeLimitMember.close();
 });

@@ -53,8 +53,8 @@ export async function startGrpcMember(
   const { maxRequestBytes } = serverDefaults;
   const gateway = await serveGateway(server, { world, telemetry, address, tls, maxRequestBytes, ...options });
   const clients: Client[] = [];
-  const connect = (material: TlsMaterial) => {
-    const [ca, key, certificate] = [material.caPem, material.keyPem, material.certPem].map((pem) =>
+  const connect = (clientTls: TlsMaterial) => {
+    const [ca, key, certificate] = [clientTls.caPem, clientTls.keyPem, clientTls.certPem].map((pem) =>
       Buffer.from(pem),
     );
     const secured = credentials.createSsl(ca, key, certificate);

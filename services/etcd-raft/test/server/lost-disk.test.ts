@@ -57,13 +57,13 @@ t.test('a member that has lost its log does not run under its old id', async (t)
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
     await startWithData(cluster);
-    const lost = /a has lost its data.*kubelab replace a.*kubelab restore/;
+    const dataLossError = /a has lost its data.*kubelab replace a.*kubelab restore/;
     await loseDisk(cluster, 'a', '/data/wal');
-    await t.rejects(cluster.start('a', memberNames), lost, 'only the log is gone');
+    await t.rejects(cluster.start('a', memberNames), dataLossError, 'only the log is gone');
     await loseDisk(cluster, 'a');
-    await t.rejects(cluster.start('a', memberNames), lost);
+    await t.rejects(cluster.start('a', memberNames), dataLossError);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-    await t.rejects(cluster.start('a', memberNames, { initialClusterState: 'existing' }), lost);
+    await t.rejects(cluster.start('a', memberNames, { initialClusterState: 'existing' }), dataLossError);
   });
 });
 
@@ -151,7 +151,7 @@ t.test('a fenced member does not start, and only the latest restore can install 
  * Restores the store while a client is watching. `revision` is the minimum revision of the restored store.
  * Returns the guarantees that were violated.
  */
-async function mistakesAfterRestore(revision: number): Promise<string[]> {
+async function violationsAfterRestore(revision: number): Promise<string[]> {
   const cluster = new EtcdCluster(6, { waitForMembers: true });
   return cluster.run(async () => {
     await startWithData(cluster);
@@ -168,25 +168,25 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
     for (const name of memberNames) cluster.crash(name);
     for (const name of memberNames) await folderOf(cluster, name).install('x', { members, revision });
     await cluster.startAll(memberNames);
-    const [kept] = (await client.range({ key: bytes('kept') })).kvs;
+    const [keptKv] = (await client.range({ key: bytes('kept') })).kvs;
     const nextRevision = (await writeKey(cluster, 'new')).header.revision;
-    const mistakes = {
+    const violations = {
       'the state is not that of the snapshot':
-        kept === undefined || (await readValue(cluster.leader(), 'lost')) === 'yes',
+        keptKv === undefined || (await readValue(cluster.leader(), 'lost')) === 'yes',
       'a revision repeats': nextRevision <= lastSeenRevision,
-      'the revision of a key goes back': (kept?.modRevision ?? 0) <= lastSeenRevision,
+      'the revision of a key goes back': (keptKv?.modRevision ?? 0) <= lastSeenRevision,
       'the watcher keeps a key that is gone':
         (await Promise.race([watchError, cluster.wait(5_000)])) !== 'compacted',
     };
     await client.close();
-    return Object.entries(mistakes).flatMap(([mistake, isMade]) => (isMade ? [mistake] : []));
+    return Object.entries(violations).flatMap(([violation, hasOccurred]) => (hasOccurred ? [violation] : []));
   });
 }
 
 t.test('after a restore no revision repeats, and watchers read everything again', async (t) => {
-  t.strictSame(await mistakesAfterRestore(3_110_215_400_000), []);
+  t.strictSame(await violationsAfterRestore(3_110_215_400_000), []);
   t.strictSame(
-    await mistakesAfterRestore(0),
+    await violationsAfterRestore(0),
     ['a revision repeats', 'the revision of a key goes back', 'the watcher keeps a key that is gone'],
     'a restore that does not raise the revision violates the guarantees',
   );

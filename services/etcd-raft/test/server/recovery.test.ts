@@ -39,18 +39,18 @@ async function restartsAfter(snapshot: { index: number; term: number }): Promise
     await wal.close();
     await snapshots.write({ ...snapshot, configuration }, stateMachine.snapshot());
     while (results.length < 2) {
-      const opened = await Wal.open(world.disk, '/wal', log);
+      const openedWal = await Wal.open(world.disk, '/wal', log);
       results.push(
-        await recover({ ...opened, directory: '/', snapshots, stateMachine, bootstrap: undefined, log }),
+        await recover({ ...openedWal, directory: '/', snapshots, stateMachine, bootstrap: undefined, log }),
       );
-      await opened.wal.close();
+      await openedWal.wal.close();
     }
   };
-  let isOver = false;
+  let isDone = false;
   const completion = work().finally(() => {
-    isOver = true;
+    isDone = true;
   });
-  await simulation.run({ untilMs: 60_000, until: () => isOver });
+  await simulation.run({ untilMs: 60_000, until: () => isDone });
   await completion;
   return results;
 }

@@ -45,8 +45,8 @@ t.test('a new store is empty at revision 1; a resolved transaction is visible', 
       ['c', '2', 2],
     ],
   );
-  const isAbsent = { key: bytes('b'), target: 'createRevision', result: 'equal', number: 0 } as const;
-  t.equal((await store.txn({ compare: [isAbsent], success: [put('b')], failure: [] })).succeeded, false);
+  const keyIsAbsent = { key: bytes('b'), target: 'createRevision', result: 'equal', number: 0 } as const;
+  t.equal((await store.txn({ compare: [keyIsAbsent], success: [put('b')], failure: [] })).succeeded, false);
   t.equal((await store.status()).role, 'leader');
 });
 

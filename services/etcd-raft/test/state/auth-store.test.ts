@@ -102,9 +102,9 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
       store.checkRange(principalOf(store, 'bob'), { key: key('app/1') }, 'read')?.code,
       'permissionDenied',
     );
-    const nobody = { user: undefined, authRevision: store.revision, internal: false };
-    t.equal(store.checkUser(nobody)?.message, 'etcdserver: user name is empty');
-    t.equal(store.checkUser({ ...nobody, internal: true }), undefined);
+    const anonymousUser = { user: undefined, authRevision: store.revision, internal: false };
+    t.equal(store.checkUser(anonymousUser)?.message, 'etcdserver: user name is empty');
+    t.equal(store.checkUser({ ...anonymousUser, internal: true }), undefined);
   }
   const stalePrincipal = principalOf(auth, 'alice');
   auth.apply({

@@ -8,22 +8,22 @@ import { Lessor, leaseLimits } from '../../src/state/lessor.js';
 const key = (text: string) => Buffer.from(text);
 
 function createLessor(meta = new MetaMap()): Lessor {
-  const leases = new Lessor(() => meta);
-  leases.load();
-  return leases;
+  const lessor = new Lessor(() => meta);
+  lessor.load();
+  return lessor;
 }
 
 t.test('duplicate and invalid grants are refused; revoking a lease returns its sorted keys', async (t) => {
-  const leases = createLessor();
-  t.equal(leases.grant(7n, 60, 0), undefined);
-  t.equal(leases.grant(7n, 60, 0)?.message, 'etcdserver: lease already exists');
-  t.equal(leases.grant(8n, leaseLimits.ttlMax + 1, 0)?.message, 'etcdserver: too large lease TTL');
-  t.equal(leases.grant(0n, 60, 0)?.message, 'etcdserver: requested lease not found');
-  for (const name of ['b', 'a', 'c', 'a']) leases.attach(key(name), 7n);
-  leases.detach(key('c'), 7n);
-  t.strictSame(leases.revoke(7n), [key('a'), key('b')]);
-  t.match(leases.revoke(7n), { code: 'leaseNotFound' });
-  t.strictSame(leases.ids(), []);
+  const lessor = createLessor();
+  t.equal(lessor.grant(7n, 60, 0), undefined);
+  t.equal(lessor.grant(7n, 60, 0)?.message, 'etcdserver: lease already exists');
+  t.equal(lessor.grant(8n, leaseLimits.ttlMax + 1, 0)?.message, 'etcdserver: too large lease TTL');
+  t.equal(lessor.grant(0n, 60, 0)?.message, 'etcdserver: requested lease not found');
+  for (const name of ['b', 'a', 'c', 'a']) lessor.attach(key(name), 7n);
+  lessor.detach(key('c'), 7n);
+  t.strictSame(lessor.revoke(7n), [key('a'), key('b')]);
+  t.match(lessor.revoke(7n), { code: 'leaseNotFound' });
+  t.strictSame(lessor.ids(), []);
 });
 
 t.test('leases and checkpoints survive a restart, and only the leader expires leases', async (t) => {
@@ -46,44 +46,44 @@ t.test('leases and checkpoints survive a restart, and only the leader expires le
 });
 
 t.test('a renewal restarts the TTL, but is refused for an expired or checkpointed lease', async (t) => {
-  const leases = createLessor();
-  leases.promote(0, 500);
-  leases.grant(1n, 10, 0);
-  t.strictSame(leases.renew(1n, 9_999), { ttl: 10 });
-  t.equal(leases.remainingMs(1n, 9_999), 10_000);
-  t.equal(leases.renew(1n, 19_999), 'expired');
-  t.equal(leases.renew(2n, 0), 'notFound');
-  leases.grant(3n, 1_000, 0);
-  leases.checkpoint([{ id: 3n, remainingTtl: 700 }], 300_000);
-  t.equal(leases.renew(3n, 300_000), 'checkpointed');
-  leases.checkpoint([{ id: 3n, remainingTtl: 0 }], 300_001);
-  t.strictSame(leases.renew(3n, 300_002), { ttl: 1_000 });
-  leases.demote();
-  t.equal(leases.renew(3n, 300_003), 'notFound');
+  const lessor = createLessor();
+  lessor.promote(0, 500);
+  lessor.grant(1n, 10, 0);
+  t.strictSame(lessor.renew(1n, 9_999), { ttl: 10 });
+  t.equal(lessor.remainingMs(1n, 9_999), 10_000);
+  t.equal(lessor.renew(1n, 19_999), 'expired');
+  t.equal(lessor.renew(2n, 0), 'notFound');
+  lessor.grant(3n, 1_000, 0);
+  lessor.checkpoint([{ id: 3n, remainingTtl: 700 }], 300_000);
+  t.equal(lessor.renew(3n, 300_000), 'checkpointed');
+  lessor.checkpoint([{ id: 3n, remainingTtl: 0 }], 300_001);
+  t.strictSame(lessor.renew(3n, 300_002), { ttl: 1_000 });
+  lessor.demote();
+  t.equal(lessor.renew(3n, 300_003), 'notFound');
 });
 
 t.test('only leases longer than the checkpoint interval are checkpointed, once per interval', async (t) => {
-  const leases = createLessor();
-  leases.promote(0, 0);
-  leases.grant(1n, 300, 0);
-  leases.grant(2n, 1_000, 0);
-  t.strictSame(leases.takeCheckpoints(299_999), []);
-  const dueCheckpoints = leases.takeCheckpoints(300_000);
+  const lessor = createLessor();
+  lessor.promote(0, 0);
+  lessor.grant(1n, 300, 0);
+  lessor.grant(2n, 1_000, 0);
+  t.strictSame(lessor.takeCheckpoints(299_999), []);
+  const dueCheckpoints = lessor.takeCheckpoints(300_000);
   t.strictSame(dueCheckpoints, [{ id: 2n, remainingTtl: 700 }]);
-  leases.checkpoint(dueCheckpoints, 300_010);
-  t.strictSame(leases.takeCheckpoints(600_010), [{ id: 2n, remainingTtl: 400 }]);
+  lessor.checkpoint(dueCheckpoints, 300_010);
+  t.strictSame(lessor.takeCheckpoints(600_010), [{ id: 2n, remainingTtl: 400 }]);
 });
 
 t.test('leases expire in order, a limited number at a time, also after renewals', async (t) => {
-  const leases = createLessor();
-  leases.promote(0, 0);
-  for (let id = 1n; id <= 1_200n; id += 1n) leases.grant(id, 2 + (Number(id) % 7), 0);
-  for (let id = 1n; id <= 600n; id += 1n) leases.renew(id, 1_000);
-  for (let renewal = 0; renewal < 50; renewal += 1) leases.renew(5n, 1_000);
+  const lessor = createLessor();
+  lessor.promote(0, 0);
+  for (let id = 1n; id <= 1_200n; id += 1n) lessor.grant(id, 2 + (Number(id) % 7), 0);
+  for (let id = 1n; id <= 600n; id += 1n) lessor.renew(id, 1_000);
+  for (let renewal = 0; renewal < 50; renewal += 1) lessor.renew(5n, 1_000);
   const seenIds = new Set<bigint>();
   let lastExpiryMs = 0;
   for (let turn = 0; turn < 4; turn += 1) {
-    const expiredIds = leases.takeExpired(100_000);
+    const expiredIds = lessor.takeExpired(100_000);
     t.ok(expiredIds.length <= leaseLimits.revokesMax);
     for (const id of expiredIds) {
       t.notOk(seenIds.has(id));

@@ -20,10 +20,10 @@ const timers = {
   },
 };
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
-const ids = ['a', 'b', 'c'].map((name) => initialMemberId('token', name, [`https://${name}:1`])).sort();
-const configuration: Configuration = { voters: ids, votersOutgoing: [], learners: [] };
+const memberIds = ['a', 'b', 'c'].map((name) => initialMemberId('token', name, [`https://${name}:1`])).sort();
+const configuration: Configuration = { voters: memberIds, votersOutgoing: [], learners: [] };
 const memberInfo = encodeMemberInfo(
-  ids.map((id, offset) => ({ id, name: `m${offset}`, peerUrls: [`https://m${offset}:1`] })),
+  memberIds.map((id, offset) => ({ id, name: `m${offset}`, peerUrls: [`https://m${offset}:1`] })),
 );
 
 function openState(backend: Backend = new MemoryBackend()): StoreState {
@@ -37,29 +37,29 @@ function openState(backend: Backend = new MemoryBackend()): StoreState {
 /** Generates pseudo-random commands with a Lehmer generator. The same seed gives the same commands. */
 function randomCommands(seed: number, count: number): readonly Command[] {
   let state = seed;
-  const int = (max: number) => {
+  const randomInt = (max: number) => {
     state = (state * 48_271) % 0x7fffffff;
     return state % max;
   };
-  const randomKey = () => bytes(`k${int(12)}`);
+  const randomKey = () => bytes(`k${randomInt(12)}`);
   const txn = (): TxnRequest => ({
-    compare: [{ key: randomKey(), target: 'version', result: 'greater', number: int(3) }],
-    success: [{ type: 'put', key: randomKey(), value: bytes(`${int(1_000)}`), lease: BigInt(int(4)) }],
+    compare: [{ key: randomKey(), target: 'version', result: 'greater', number: randomInt(3) }],
+    success: [{ type: 'put', key: randomKey(), value: bytes(`${randomInt(1_000)}`), lease: BigInt(randomInt(4)) }],
     failure:
-      int(3) === 0
+      randomInt(3) === 0
         ? [{ type: 'deleteRange', key: randomKey(), rangeEnd: new Uint8Array([0]) }]
         : [{ type: 'put', key: randomKey(), value: bytes('x') }],
   });
   const roles = ['r', 's'];
-  const role = () => roles[int(2)] ?? '';
+  const role = () => roles[randomInt(2)] ?? '';
   const randomCommand = (offset: number): Command => {
-    switch (int(12)) {
+    switch (randomInt(12)) {
       case 0:
-        return { type: 'leaseGrant', id: BigInt(int(4)), ttl: 10 + int(900) };
+        return { type: 'leaseGrant', id: BigInt(randomInt(4)), ttl: 10 + randomInt(900) };
       case 1:
-        return { type: 'leaseRevoke', id: BigInt(int(4)) };
+        return { type: 'leaseRevoke', id: BigInt(randomInt(4)) };
       case 2:
-        return { type: 'leaseCheckpoint', checkpoints: [{ id: BigInt(int(4)), remainingTtl: int(100) }] };
+        return { type: 'leaseCheckpoint', checkpoints: [{ id: BigInt(randomInt(4)), remainingTtl: randomInt(100) }] };
       case 3:
         return { type: 'compact', revision: Math.max(0, offset - 20) };
       case 4:
@@ -72,11 +72,11 @@ function randomCommands(seed: number, count: number): readonly Command[] {
           operation: { type: 'roleGrantPermission', role: role(), permission: { type: 'read', key: randomKey() } },
         };
       case 7:
-        return { type: 'auth', operation: { type: 'userAdd', user: `u${int(3)}`, passwordHash: '' } };
+        return { type: 'auth', operation: { type: 'userAdd', user: `u${randomInt(3)}`, passwordHash: '' } };
       case 8:
         return {
           type: 'memberPublish',
-          id: ids[int(3)] ?? '',
+          id: memberIds[randomInt(3)] ?? '',
           name: `n${offset}`,
           clientUrls: [`https://n${offset}:2`],
         };
@@ -105,16 +105,16 @@ t.test('the same entries give the same state, whatever the batch sizes and snaps
     const uninterrupted = openState();
     bootstrap(uninterrupted);
     applyAll(uninterrupted, commands, 2, 300);
-    const interrupted = openState();
-    bootstrap(interrupted);
-    applyAll(interrupted, commands.slice(0, 150), 2, 7);
-    const chunks = [...interrupted.snapshot()].map((chunk) => new Uint8Array(chunk));
+    const snapshotSource = openState();
+    bootstrap(snapshotSource);
+    applyAll(snapshotSource, commands.slice(0, 150), 2, 7);
+    const chunks = [...snapshotSource.snapshot()].map((chunk) => new Uint8Array(chunk));
     const restored = openState();
     // The restore must remove everything that the target contained.
     bootstrap(restored);
     applyAll(restored, randomCommands(seed, 50), 2, 10);
     await restored.restore(chunks);
-    t.equal(restored.fingerprint(), interrupted.fingerprint());
+    t.equal(restored.fingerprint(), snapshotSource.fingerprint());
     t.strictSame(restored.members.configuration, configuration);
     applyAll(restored, commands.slice(150), 152, 3);
     t.equal(restored.fingerprint(), uninterrupted.fingerprint());
@@ -132,7 +132,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   t.equal(state.durable, undefined, 'nothing is durable yet');
   bootstrap(state);
   applyAll(state, commands, 2, 20);
-  const voters = ids.slice(0, 2);
+  const voters = memberIds.slice(0, 2);
   state.applyConfiguration(202, { ...configuration, voters }, new Uint8Array(0));
   state.finishBatch(202);
   const fingerprint = state.fingerprint();
@@ -144,7 +144,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   t.strictSame(reopened.lessor.ids(), state.lessor.ids());
   for (const id of state.lessor.ids()) t.strictSame(reopened.lessor.keys(id), state.lessor.keys(id));
   t.equal(reopened.members.list.length, 2);
-  t.ok(reopened.members.wasRemoved(ids[2] ?? ''));
+  t.ok(reopened.members.wasRemoved(memberIds[2] ?? ''));
   await reopened.store.close('over');
 });
 
@@ -168,7 +168,7 @@ t.test('alarms block the affected operations until they are deactivated', async 
     type: 'alarm',
     action,
     alarm: type,
-    memberId: action === 'activate' ? (ids[0] ?? '') : '0'.repeat(16),
+    memberId: action === 'activate' ? (memberIds[0] ?? '') : '0'.repeat(16),
   });
   t.equal(applyCommand(2, put('a')), 'txn');
   applyCommand(3, alarmCommand('activate', 'noSpace'));

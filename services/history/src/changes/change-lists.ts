@@ -8,7 +8,7 @@ import { readNumber, readPeriod, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
 import { type ChangeLog, type ChangeSearch, tags } from './change-log.js';
 import { formatPosition, readLimit, readPosition, readRevision, readStrings } from './fields.js';
-import { Latest } from './latest.js';
+import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
 
 const changesMax = 2_000;
@@ -19,7 +19,7 @@ export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Pro
   const { fields } = query;
   const { position, oldestMs } = log.log;
   const search = { after: readPosition(fields), afterRevision: readNumber(fields, 'afterRevision') };
-  const { changes, more } = await latestChanges(log, query, search);
+  const { changes, more } = await findLatestChanges(log, query, search);
   return {
     changes,
     more,
@@ -31,7 +31,7 @@ export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Pro
 
 export async function listRollouts(log: ChangeLog, query: Query): Promise<RolloutList> {
   const search = { tags: [tags.rollout] };
-  const { changes } = await latestChanges(log, query, search, ({ isRollout }) => isRollout === true);
+  const { changes } = await findLatestChanges(log, query, search, ({ isRollout }) => isRollout === true);
   return {
     rollouts: changes.map(({ timeMs, kind, namespace, name, revision }) => ({
       timeMs,
@@ -75,21 +75,21 @@ export async function listDifferences(log: ChangeLog, query: Query): Promise<Dif
   return { differences };
 }
 
-async function latestChanges(
+async function findLatestChanges(
   log: ChangeLog,
   query: Query,
   search: Partial<ChangeSearch>,
   matchesFilter?: (change: Change) => boolean,
 ): Promise<Pick<ChangeList, 'changes' | 'more'>> {
-  const latest = new Latest<Change>(readLimit(query.fields, changesMax));
+  const newestChanges = new LatestItems<Change>(readLimit(query.fields, changesMax));
   for await (const change of matchingChanges(
     log,
     query,
-    { ...search, cutoffMs: () => latest.cutoffMs },
+    { ...search, cutoffMs: () => newestChanges.cutoffMs },
     matchesFilter,
   ))
-    latest.add(change, change.timeMs, JSON.stringify(change).length);
-  return { changes: sortChanges(latest.finish()), more: latest.omittedCount };
+    newestChanges.add(change, change.timeMs, JSON.stringify(change).length);
+  return { changes: sortChanges(newestChanges.finish()), more: newestChanges.omittedCount };
 }
 
 /**

@@ -50,7 +50,7 @@ export const tags = {
 /**
  * Marks the start of the object in a line. It cannot occur inside a JSON string, where quotes are escaped.
  */
-const objectField = ',"object":';
+const objectFieldMarker = ',"object":';
 
 /**
  * Stores and searches the writes to API objects, which the apiservers report in the `changes` stream of their
@@ -82,7 +82,7 @@ export class ChangeLog implements LaneSink {
       toMs: Math.max(...times),
       cursor,
       revisions: [Math.min(...revisions), Math.max(...revisions)],
-      byPrograms: records.every(isByProgram),
+      byPrograms: records.every(isBySystemUser),
       tags: tagHashes(records.flatMap(tagsOf)),
     };
     await this.log.append(head, body);
@@ -97,12 +97,12 @@ export class ChangeLog implements LaneSink {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = search;
     const { afterRevision = 0, untilRevision = Number.POSITIVE_INFINITY } = search;
     for await (const block of this.log.search(search)) {
-      const [lowest, highestRevision] = block.head.revisions;
-      if (highestRevision <= afterRevision || lowest > untilRevision) continue;
+      const [lowestRevision, highestRevision] = block.head.revisions;
+      if (highestRevision <= afterRevision || lowestRevision > untilRevision) continue;
       if (search.byPeople && block.head.byPrograms) continue;
       for (const line of linesOf(block).reverse()) {
         const record = parse(line);
-        if (search.byPeople && isByProgram(record)) continue;
+        if (search.byPeople && isBySystemUser(record)) continue;
         const { timeMs, revision } = record.change;
         const isInPeriod = timeMs >= sinceMs && timeMs <= untilMs;
         if (isInPeriod && revision > afterRevision && revision <= untilRevision) yield record;
@@ -112,11 +112,11 @@ export class ChangeLog implements LaneSink {
 }
 
 function parse(line: string): StoredChange {
-  const objectStart = line.indexOf(objectField);
+  const objectStart = line.indexOf(objectFieldMarker);
   return { change: JSON.parse(objectStart < 0 ? line : `${line.slice(0, objectStart)}}`), line };
 }
 
-function isByProgram({ change }: StoredChange): boolean {
+function isBySystemUser({ change }: StoredChange): boolean {
   return /^(system:|kubelab:|apiserver-\d+$)/.test(change.user);
 }
 

@@ -5,7 +5,7 @@ import { toEdits } from '../diagnosis/edits.js';
 import type { Query } from '../recorder.js';
 import { readString } from '../request-fields.js';
 import { type ChangeLog, recordOf, tags } from './change-log.js';
-import { Latest } from './latest.js';
+import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
 
 const recordsMax = 5_000;
@@ -39,16 +39,16 @@ export async function findEdits(
   nowMs: number,
 ): Promise<Edit[]> {
   const { group, resource, namespace, name } = scope;
-  const latest = new Latest<ChangeRecord>(recordsMax);
+  const newestRecords = new LatestItems<ChangeRecord>(recordsMax);
   const tag = name === undefined ? tags.resource(resource) : tags.name(name);
   // Search cluster-scoped objects by a single tag, because Node heartbeat records are tagged only with the
   // Node's name.
   const requiredTags = namespace === '' ? [tag] : [tag, tags.resource(resource), tags.namespace(namespace)];
-  for await (const storedChange of log.search({ requiredTags, cutoffMs: () => latest.cutoffMs, signal })) {
+  for await (const storedChange of log.search({ requiredTags, cutoffMs: () => newestRecords.cutoffMs, signal })) {
     const { change, line } = storedChange;
     if (change.group !== group || change.resource !== resource || change.namespace !== namespace) continue;
     if ((name ?? change.name) === change.name)
-      latest.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
+      newestRecords.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
   }
-  return toEdits(sortChanges(latest.finish()), nowMs);
+  return toEdits(sortChanges(newestRecords.finish()), nowMs);
 }

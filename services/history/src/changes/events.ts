@@ -3,7 +3,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { type ChangeLog, involvedObjectOf, isEvent, recordOf, tags } from './change-log.js';
 import { readLimit } from './fields.js';
-import { Latest } from './latest.js';
+import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
 
 const eventsMax = 1_000;
@@ -19,11 +19,11 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
     kind: readString(fields, 'kind'),
     name: readString(fields, 'name'),
   };
-  const latest = new Latest<EventList['events'][number]>(readLimit(fields, eventsMax));
+  const newestEvents = new LatestItems<EventList['events'][number]>(readLimit(fields, eventsMax));
   const isVisible = await createAccessCheck(reader, { group: '', resource: 'events', namespace });
   const uidOrName = objectFilter.uid ?? objectFilter.name;
   const tag = uidOrName === undefined ? tags.resource('events') : tags.involvedObject(uidOrName);
-  const cutoffMs = () => latest.cutoffMs;
+  const cutoffMs = () => newestEvents.cutoffMs;
   for await (const storedChange of log.search({ ...readPeriod(fields), tags: [tag], cutoffMs, signal })) {
     const { change, line } = storedChange;
     if (!isEvent(change) || change.type === 'deleted') continue;
@@ -36,7 +36,7 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
       continue;
     if (!(await isVisible(change))) continue;
     const { timeMs, uid } = change;
-    latest.add({ timeMs, event: record.object ?? {} }, timeMs, Buffer.byteLength(line), uid);
+    newestEvents.add({ timeMs, event: record.object ?? {} }, timeMs, Buffer.byteLength(line), uid);
   }
-  return { events: latest.finish(), hasOlder: latest.omittedCount > 0 };
+  return { events: newestEvents.finish(), hasOlder: newestEvents.omittedCount > 0 };
 }

@@ -29,8 +29,8 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
    * Estimates when an apiserver last responded. `silentMs` only starts to count after the connection has been
    * idle for `quietMs`, so both are subtracted.
    */
-  const lastContactMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
-  let lostMs = 0;
+  const lastContactAtMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
+  let contactLostAtMs = 0;
   const sourceWatch = sources.runForEach(async (source) => {
     if (!isApiserver(source)) return;
     const stop = source.onConnectionChange((event) => {
@@ -38,9 +38,9 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
       // Contact with the apiserver was lost, so its last writes may not have been recorded. Take new
       // snapshots.
       snapshots.invalidate();
-      lostMs = Math.max(lostMs, lastContactMs(event === 'silent' ? limits.silenceMaxMs : 0));
+      contactLostAtMs = Math.max(contactLostAtMs, lastContactAtMs(event === 'silent' ? limits.silenceMaxMs : 0));
     });
-    await waitForAbort(source.over);
+    await waitForAbort(source.stopSignal);
     stop();
   });
   const backgroundTasks = Promise.all([sourceWatch, snapshots.run()]);
@@ -57,7 +57,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
         await reader.require({ verb: 'list', ...query });
         const snapshot = snapshots.get(query);
         const connectedApiservers = sources.list().filter((source) => isApiserver(source) && source.client.connected);
-        const contactAtMs = Math.max(lostMs, ...connectedApiservers.map(({ client }) => lastContactMs(client.silentMs)));
+        const contactAtMs = Math.max(contactLostAtMs, ...connectedApiservers.map(({ client }) => lastContactAtMs(client.silentMs)));
         return {
           items: await replay(changes, snapshot, query, signal),
           asOfMs: contactAtMs || changes.log.newestMs,
@@ -76,8 +76,8 @@ type Version = Pick<Change, 'revision' | 'timeMs'>;
 
 function isNewer(version: Version, other: Version | undefined): boolean {
   if (other === undefined) return true;
-  const laterMs = version.timeMs - other.timeMs;
-  return Math.abs(laterMs) > revisionOrderWindowMs ? laterMs > 0 : version.revision > other.revision;
+  const differenceMs = version.timeMs - other.timeMs;
+  return Math.abs(differenceMs) > revisionOrderWindowMs ? differenceMs > 0 : version.revision > other.revision;
 }
 
 async function replay(

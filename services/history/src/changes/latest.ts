@@ -12,7 +12,7 @@ interface Entry<T> {
  * Collects search results in any order, and retains only the newest: at most `limit` items and
  * `responseBytesMax` bytes.
  */
-export class Latest<T> {
+export class LatestItems<T> {
   /** The number of items that were left out. */
   omittedCount = 0;
   /** Items before this time cannot be among the latest, so the search need not look for them. */

@@ -14,12 +14,12 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { type ChangeLog, recordOf, tags } from './change-log.js';
 import { readLimit, readRevision } from './fields.js';
-import { Latest } from './latest.js';
+import { LatestItems } from './latest.js';
 import { requireObjectAccess } from './permissions.js';
 
 const revisionsMax = 500;
 /**
- * How many of the newest changes `objectAtRevision` considers. The apiservers' clocks may differ, so the
+ * How many of the newest changes `getObjectAtRevision` considers. The apiservers' clocks may differ, so the
  * change with the newest timestamp may not have the highest revision.
  */
 const candidatesMax = 4;
@@ -29,13 +29,13 @@ const candidatesMax = 4;
  */
 const heartbeatsMax = 20_000;
 
-export function objectRevisions(log: ChangeLog, query: Query): Promise<ObjectRevisions> {
-  return latestRecords(log, query, { limit: readLimit(query.fields, revisionsMax) });
+export function listObjectRevisions(log: ChangeLog, query: Query): Promise<ObjectRevisions> {
+  return findLatestRecords(log, query, { limit: readLimit(query.fields, revisionsMax) });
 }
 
-export async function objectAtRevision(log: ChangeLog, query: Query): Promise<ObjectAtRevision> {
+export async function getObjectAtRevision(log: ChangeLog, query: Query): Promise<ObjectAtRevision> {
   const untilRevision = readRevision(query.fields, 'revision');
-  const { records } = await latestRecords(log, query, { limit: candidatesMax, untilRevision });
+  const { records } = await findLatestRecords(log, query, { limit: candidatesMax, untilRevision });
   const record = records.findLast(({ heartbeats }) => heartbeats === undefined);
   if (record === undefined) return {};
   const { object, ...change } = record;
@@ -48,45 +48,45 @@ export async function objectAtRevision(log: ChangeLog, query: Query): Promise<Ob
   };
 }
 
-async function latestRecords(
+async function findLatestRecords(
   log: ChangeLog,
   { fields, reader, signal }: Query,
   { limit, untilRevision }: { readonly limit: number; readonly untilRevision?: number },
 ): Promise<ObjectRevisions> {
   const location = readObjectLocation(fields);
   await requireObjectAccess(reader, location);
-  const latest = new Latest<ChangeRecord>(limit);
+  const newestRecords = new LatestItems<ChangeRecord>(limit);
   const heartbeats: ChangeRecord[] = [];
-  const cutoffMs = () => latest.cutoffMs;
+  const cutoffMs = () => newestRecords.cutoffMs;
   const search = { ...readPeriod(fields), tags: [tags.name(location.name)], untilRevision, cutoffMs, signal };
   for await (const storedChange of log.search(search)) {
     const { change, line } = storedChange;
     if (!isSameObject(change, location)) continue;
-    if (change.heartbeats === undefined) latest.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
+    if (change.heartbeats === undefined) newestRecords.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
     else if (heartbeats.length < heartbeatsMax) heartbeats.push(change);
   }
-  const changes = latest.finish();
+  const changes = newestRecords.finish();
   const recentHeartbeats = heartbeats.filter(({ timeMs }) => timeMs >= (changes[0]?.timeMs ?? 0));
   return {
-    records: joinHeartbeats(sortChanges([...changes, ...recentHeartbeats])),
-    hasOlder: latest.omittedCount > 0,
+    records: mergeHeartbeats(sortChanges([...changes, ...recentHeartbeats])),
+    hasOlder: newestRecords.omittedCount > 0,
   };
 }
 
 /** Merges each run of consecutive heartbeats into one record with a count. */
-function joinHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
-  const joined: ChangeRecord[] = [];
+function mergeHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
+  const mergedRecords: ChangeRecord[] = [];
   for (const record of records) {
-    const lastRecord = joined.at(-1);
+    const lastRecord = mergedRecords.at(-1);
     if (
       record.heartbeats === undefined ||
       lastRecord?.heartbeats === undefined ||
       lastRecord.revision !== record.previous
     )
-      joined.push(record);
-    else joined.splice(-1, 1, { ...record, previous: lastRecord.previous, heartbeats: lastRecord.heartbeats + 1 });
+      mergedRecords.push(record);
+    else mergedRecords.splice(-1, 1, { ...record, previous: lastRecord.previous, heartbeats: lastRecord.heartbeats + 1 });
   }
-  return joined;
+  return mergedRecords;
 }
 
 function isSameObject(a: ObjectLocation, b: ObjectLocation): boolean {

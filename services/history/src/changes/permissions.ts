@@ -9,7 +9,7 @@ const collectionsMax = 1_000;
 
 /** Throws `permissionDenied` unless the reader may list the object's collection or get the object. */
 export async function requireObjectAccess(reader: Reader, location: ObjectLocation): Promise<void> {
-  if (await reader.may(listPermission(location))) return;
+  if (await reader.isAllowed(listPermission(location))) return;
   await reader.require({ ...listPermission(location), verb: 'get', name: location.name });
 }
 
@@ -29,12 +29,12 @@ export async function createAccessCheck(
   const verdicts = new Map<string, boolean>();
   let reviewed = 0;
   const isAllowed = async (location: ObjectLocation) => {
-    if (await reader.may(listPermission({ ...location, namespace: '' }))) return true;
+    if (await reader.isAllowed(listPermission({ ...location, namespace: '' }))) return true;
     reviewed += 1;
     if (reviewed > collectionsMax)
       throw new WireError('resourceExhausted', 'too many permissions to check: choose a namespace or a kind');
-    if (await reader.may(listPermission(location))) return true;
-    return name !== undefined && reader.may({ ...listPermission(location), verb: 'get', name });
+    if (await reader.isAllowed(listPermission(location))) return true;
+    return name !== undefined && reader.isAllowed({ ...listPermission(location), verb: 'get', name });
   };
   return async (location) => {
     const key = `${location.group}/${location.resource}/${location.namespace}`;

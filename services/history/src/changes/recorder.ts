@@ -3,7 +3,7 @@ import { listChanges, listDifferences, listRollouts } from './change-lists.js';
 import { type ChangeHead, ChangeLog } from './change-log.js';
 import { listEdits } from './edits.js';
 import { listEvents } from './events.js';
-import { objectAtRevision, objectRevisions } from './object-history.js';
+import { getObjectAtRevision, listObjectRevisions } from './object-history.js';
 import { type SpanHead, SpanLog } from './span-log.js';
 import { type TaggedHead, TaggedLog } from './tagged-log.js';
 import { listSpans, listTraces } from './traces.js';
@@ -11,7 +11,7 @@ import { listSpans, listTraces } from './traces.js';
 // Each log's fraction of the history service's disk budget. Routine spans belong to traces that only read,
 // check access or renew Leases; all other spans are notable.
 const changesDiskShare = 0.17;
-const notableSpansShare = 0.09;
+const notableSpansDiskShare = 0.09;
 const routineSpansShare = 0.01;
 
 /**
@@ -27,7 +27,7 @@ export async function recordChanges({
     new TaggedLog(world, await folder.openLog<Head>(name, share));
   const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesDiskShare));
   const spans = new SpanLog({
-    notable: await openLog<SpanHead>('spans', notableSpansShare),
+    notable: await openLog<SpanHead>('spans', notableSpansDiskShare),
     routine: await openLog<SpanHead>('routine-spans', routineSpansShare),
   });
   return {
@@ -37,8 +37,8 @@ export async function recordChanges({
       changes: (query) => listChanges(changes, gaps, query),
       differences: (query) => listDifferences(changes, query),
       rollouts: (query) => listRollouts(changes, query),
-      revisions: (query) => objectRevisions(changes, query),
-      object: (query) => objectAtRevision(changes, query),
+      revisions: (query) => listObjectRevisions(changes, query),
+      object: (query) => getObjectAtRevision(changes, query),
       edits: (query) => listEdits(changes, query, world.clock.nowMs()),
       events: (query) => listEvents(changes, query),
       traces: (query) => listTraces(spans, query),

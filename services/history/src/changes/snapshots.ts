@@ -64,7 +64,7 @@ export class Snapshots {
     this.#changes = changes;
     const delayMs = Math.min(refreshMs, context.folder.limits.ageMaxMs / 2);
     changes.onChange(({ change: { group, resource, revision, heartbeats } }) => {
-      const kind = listedKinds.find((listed) => listed.resource === resource && listed.group === group);
+      const kind = listedKinds.find((candidate) => candidate.resource === resource && candidate.group === group);
       if (kind === undefined || heartbeats !== undefined) return;
       this.#lastRevisions.set(qualifiedResource(kind), revision);
       if (!this.#refreshAtMs.has(kind)) this.#refreshAtMs.set(kind, context.world.clock.monotonicMs() + delayMs);

@@ -9,7 +9,7 @@ import { splitLines, type TaggedHead, type TaggedLog, tagHashes } from './tagged
 import { summariesOf } from './trace-summary.js';
 
 /** The number of traces that are remembered as notable. */
-const notableMax = 4_096;
+const notableTracesMax = 4_096;
 /** The size of the latest spans that are remembered in case their trace turns out to be notable. */
 const undecidedBytesMax = 128 * 1024;
 
@@ -49,7 +49,7 @@ export class SpanLog implements LaneSink {
     const lines = splitLines(body).map((text): SpanLine => ({ span: JSON.parse(text), text }));
     for (const { span } of lines) if (isNotable(span)) this.#markNotable(span.traceId);
     const isInNotableTrace = ({ span }: SpanLine) => this.#notableIds.has(span.traceId);
-    const notable = [...this.#undecided, ...lines].filter(isInNotableTrace);
+    const notableLines = [...this.#undecided, ...lines].filter(isInNotableTrace);
     const routine = lines.filter((line) => !isInNotableTrace(line));
     this.#undecided = trimToByteLimit([
       ...this.#undecided.filter((line) => !isInNotableTrace(line)),
@@ -57,15 +57,15 @@ export class SpanLog implements LaneSink {
     ]);
     // Store the source's cursor only with the last write, so that the source resends the batch after a crash
     // between the two writes.
-    await appendBlock(this.notable, notable, routine.length === 0 ? cursor : undefined);
+    await appendBlock(this.notable, notableLines, routine.length === 0 ? cursor : undefined);
     await appendBlock(this.routine, routine, cursor);
   }
 
   #markNotable(traceId: string): void {
     this.#notableIds.delete(traceId);
     this.#notableIds.add(traceId);
-    const [oldest = ''] = this.#notableIds;
-    if (this.#notableIds.size > notableMax) this.#notableIds.delete(oldest);
+    const [oldestId = ''] = this.#notableIds;
+    if (this.#notableIds.size > notableTracesMax) this.#notableIds.delete(oldestId);
   }
 }
 

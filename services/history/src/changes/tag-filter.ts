@@ -19,7 +19,7 @@ export class TagFilter {
     for (const hashes of hashesByBlock) for (const hash of hashes) this.#add(hash);
   }
 
-  mayHave(hash: number): boolean {
+  mayContain(hash: number): boolean {
     for (let probe = 0; probe < probes; probe += 1) {
       const bit = bitOf(hash, probe);
       if (((this.#bytes[bit >> 3] ?? 0) & (1 << (bit & 7))) === 0) return false;

@@ -79,7 +79,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     const { clock, timers } = this.#world;
     const anyOfHashes = search.tags && new Set(tagHashes(search.tags));
     const required = tagHashes(search.requiredTags ?? []);
-    const isTagged = ({ tags }: TaggedHead) =>
+    const matchesTags = ({ tags }: TaggedHead) =>
       (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) && required.every((tag) => tags.includes(tag));
     const isInPeriod = ({ fromMs, toMs }: BlockHead) =>
       fromMs <= untilMs && toMs >= Math.max(sinceMs, cutoffMs?.() ?? 0);
@@ -90,7 +90,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
       signal.throwIfAborted();
       const blocks = await this.#readBlocks(segment, segment.number === after?.segment ? after.bytes : 0);
       for (const block of blocks.reverse()) {
-        if (!isInPeriod(block.head) || !isTagged(block.head)) continue;
+        if (!isInPeriod(block.head) || !matchesTags(block.head)) continue;
         yield block;
         if (clock.monotonicMs() - yieldedAtMs < turnMs) continue;
         await timers.sleep(0, signal);
@@ -106,8 +106,8 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
   ): boolean {
     const cachedFilter = this.#filters.get(segment);
     if (cachedFilter?.bytes !== segment.bytes) return false;
-    const lacks = (hash: number) => !cachedFilter.filter.mayHave(hash);
-    return required.some(lacks) || (anyOfHashes !== undefined && [...anyOfHashes].every(lacks));
+    const lacksTag = (hash: number) => !cachedFilter.filter.mayContain(hash);
+    return required.some(lacksTag) || (anyOfHashes !== undefined && [...anyOfHashes].every(lacksTag));
   }
 
   async #readBlocks(segment: Segment, start: number): Promise<Block<Head>[]> {

@@ -60,17 +60,17 @@ export function addSummary(summaries: Map<string, TraceSummary>, partialSummary:
   // Break ties by depth, because in a simulation a span and its children have the same start time.
   const isEarlier =
     (partialSummary.startMs - existingSummary.startMs || depthOf(partialSummary) - depthOf(existingSummary) || existingSummary.lastMs - partialSummary.lastMs) < 0;
-  const [earlierPart, late] = isEarlier ? [partialSummary, existingSummary] : [existingSummary, partialSummary];
+  const [earlierPart, laterPart] = isEarlier ? [partialSummary, existingSummary] : [existingSummary, partialSummary];
   const union = (a: readonly string[] = [], b: readonly string[] = []) =>
     [...new Set([...a, ...b])].slice(0, namesMax);
   summaries.set(partialSummary.traceId, {
     ...earlierPart,
-    lastMs: Math.max(earlierPart.lastMs, late.lastMs),
-    spans: earlierPart.spans + late.spans,
-    components: union(earlierPart.components, late.components),
-    mentions: union(earlierPart.mentions, late.mentions),
-    request: primaryRequest(earlierPart.request, late.request),
-    error: earlierPart.error ?? late.error,
+    lastMs: Math.max(earlierPart.lastMs, laterPart.lastMs),
+    spans: earlierPart.spans + laterPart.spans,
+    components: union(earlierPart.components, laterPart.components),
+    mentions: union(earlierPart.mentions, laterPart.mentions),
+    request: primaryRequest(earlierPart.request, laterPart.request),
+    error: earlierPart.error ?? laterPart.error,
   });
 }
 
@@ -87,8 +87,8 @@ function depthOf({ first }: TraceSummary): number {
  */
 function primaryRequest(a: TraceRequest | undefined, b: TraceRequest | undefined): TraceRequest | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  const isMinor = ({ action }: TraceRequest) => Number(/^(get|list) | Event$/i.test(action));
-  return (isMinor(a) - isMinor(b) || a.startMs - b.startMs) <= 0 ? a : b;
+  const rankOf = ({ action }: TraceRequest) => Number(/^(get|list) | Event$/i.test(action));
+  return (rankOf(a) - rankOf(b) || a.startMs - b.startMs) <= 0 ? a : b;
 }
 
 /**

@@ -7,7 +7,7 @@ import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import { readLimit, readStrings } from './fields.js';
-import { Latest } from './latest.js';
+import { LatestItems } from './latest.js';
 import type { SpanHead, SpanLog } from './span-log.js';
 import { linesOf, type TaggedLog } from './tagged-log.js';
 import { addSummary, traceFilter } from './trace-summary.js';
@@ -40,12 +40,12 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
  */
 async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
-  const matches = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);
+  const matchesSearch = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);
   const matchesQuery = (trace: TraceSummary) =>
-    trace.startMs >= sinceMs && trace.startMs <= untilMs && matches(trace);
+    trace.startMs >= sinceMs && trace.startMs <= untilMs && matchesSearch(trace);
   const summaries = new Map<string, TraceSummary>();
   // Holds only start times, to compute the cutoff before which the search can skip blocks.
-  const newestStarts = new Latest<undefined>(limit);
+  const newestStarts = new LatestItems<undefined>(limit);
   const cutoffMs = () => newestStarts.cutoffMs - marginMs;
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };
   for await (const { head } of log.search(search)) {

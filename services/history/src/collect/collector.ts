@@ -31,12 +31,12 @@ export interface CollectorDependencies {
  */
 export async function collectJournal(
   dependencies: CollectorDependencies,
-  { name, client, over }: Source,
+  { name, client, stopSignal }: Source,
 ): Promise<void> {
   const { world, sinks } = dependencies;
-  while (!over.aborted) {
+  while (!stopSignal.aborted) {
     const cursors = Object.fromEntries(lanes.map((lane) => [lane, sinks[lane]?.cursor(name) ?? null]));
-    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: over };
+    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: stopSignal };
     const stream = client.openStream(journalMethod, { head: { cursors }, payload: noBytes }, options);
     let pauseMs = retryMs;
     try {
@@ -45,7 +45,7 @@ export async function collectJournal(
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
     }
-    await world.timers.sleep(pauseMs, over).catch(() => waitForAbort(over));
+    await world.timers.sleep(pauseMs, stopSignal).catch(() => waitForAbort(stopSignal));
   }
 }
 
@@ -64,7 +64,7 @@ async function store(
     // The first message has no records. It identifies the component's current run.
     if (run === undefined) {
       run = Number(propertiesOf(head).run);
-      for (const sink of Object.values(sinks)) sink.opened?.(source, run);
+      for (const sink of Object.values(sinks)) sink.onJournalOpened?.(source, run);
       continue;
     }
     // The head is not validated: the source is an authenticated component of a compatible version.

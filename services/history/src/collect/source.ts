@@ -1,4 +1,4 @@
-import { dialWire, type MayChange, PerEntry, type WireContext } from '@kubelab/wire';
+import { dialWire, type MaybeLive, PerEntry, type WireContext } from '@kubelab/wire';
 import { type Address, waitForAbort, type TlsMaterial } from '@kubelab/world';
 import type { Source, Sources } from '../recorder.js';
 
@@ -11,7 +11,7 @@ type Listener = Parameters<Source['onConnectionChange']>[0];
 export function dialSources(
   context: WireContext,
   tls: TlsMaterial,
-  addresses: MayChange<Readonly<Record<string, Address>>>,
+  addresses: MaybeLive<Readonly<Record<string, Address>>>,
   stopping: AbortSignal,
 ): Sources {
   const sourceListeners = new Set<(source: Source) => void>();
@@ -49,15 +49,15 @@ function dialSource(context: WireContext, tls: TlsMaterial, name: string, addres
     addresses: [address],
     tls,
     to: name,
-    opened: () => notifyListeners('opened'),
+    onOpen: () => notifyListeners('opened'),
     onRefused: (machine?: string) => notifyListeners('refused', machine),
-    lost: (_server, reason) => notifyListeners(reason),
+    onLost: (_server, reason) => notifyListeners(reason),
   });
   const removal = new AbortController();
   return {
     name,
     client,
-    over: removal.signal,
+    stopSignal: removal.signal,
     onConnectionChange: (listener: Listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);

@@ -13,7 +13,7 @@ export interface Suspect extends Scope {
   /** An update must touch one of these fields. Only matching fields are reported. Default: all. */
   readonly fields?: RegExp;
   /** An additional condition on each changed field that matches `fields`. */
-  readonly only?: (change: FieldChange) => boolean;
+  readonly matchesField?: (change: FieldChange) => boolean;
   /**
    * The states before and after the edit must pass this test. A state is undefined if the object did not
    * exist.
@@ -56,17 +56,17 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
 /** Marks the inferred changes for which there is no evidence except their time. */
 export function markCircumstantial(
   changes: readonly ObjectChange[],
-  isEvident: (field: FieldChange) => boolean,
+  hasEvidence: (field: FieldChange) => boolean,
 ): ObjectChange[] {
   return changes.map((change) =>
-    change.isInferred && (change.type === 'created' || !change.fields.some(isEvident))
+    change.isInferred && (change.type === 'created' || !change.fields.some(hasEvidence))
       ? { ...change, isCircumstantial: true }
       : change,
   );
 }
 
 /** Whether a program's output names the changed variable or key, or quotes its new value. */
-export function mentions(output: string, { field, new: value = '' }: FieldChange): boolean {
+export function mentionsChange(output: string, { field, new: value = '' }: FieldChange): boolean {
   const [, variable, key] = /\.env\[([^\]]+)\]|^data\.(.+)/.exec(field) ?? [];
   const text = value.startsWith('"') ? value.slice(1, -1) : '';
   const wordsOf = (line: string) => ` ${line.replace(/\W+/g, ' ').trim()} `;
@@ -79,13 +79,13 @@ export function mentions(output: string, { field, new: value = '' }: FieldChange
 
 function isStillInEffect({ type, fields }: ObjectChange, latestChange: ObjectChange): boolean {
   return (
-    type === 'updated' && fields.some(({ field }) => latestChange.fields.every((later) => later.field !== field))
+    type === 'updated' && fields.some(({ field }) => latestChange.fields.every((laterField) => laterField.field !== field))
   );
 }
 
 /** Returns the edits that match the suspect, latest first. */
 function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
-  const { fields: fieldPattern = /./, only = () => true, matchesEdit = () => true, isInferred = false } = suspect;
+  const { fields: fieldPattern = /./, matchesField = () => true, matchesEdit = () => true, isInferred = false } = suspect;
   const changes: ObjectChange[] = [];
   for (const edit of edits.toReversed()) {
     const { kind, namespace, name, type, user, manager, timeMs } = edit.change;
@@ -95,12 +95,12 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
     // Stop at a gap in the history (an update without a previous state), because the unrecorded write may be
     // the real cause.
     if ((type === 'updated' && before === undefined) || timeMs < (suspect.sinceMs ?? 0)) break;
-    const isCleared =
+    const isRuledOut =
       edit.workedMs > (suspect.ruledOutAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');
-    if (!isCleared && timeMs <= (suspect.untilMs ?? timeMs) && matchesEdit(before, after)) {
+    if (!isRuledOut && timeMs <= (suspect.untilMs ?? timeMs) && matchesEdit(before, after)) {
       const hasFields = type === 'updated' || (type === 'created' && suspect.fields !== undefined);
       const fields = hasFields
-        ? changedFields(edit).filter((change) => fieldPattern.test(change.field) && only(change))
+        ? changedFields(edit).filter((change) => fieldPattern.test(change.field) && matchesField(change))
         : [];
       if (!hasFields || fields.length > 0)
         changes.push({

@@ -16,16 +16,16 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
   const lastChange = diagnosis.changes.at(-1);
   if (lastChange?.kind !== claim.kind || lastChange.type !== 'created' || !lastChange.manager.endsWith('controller-manager'))
     return diagnosis;
-  const owner = (await evidence.list('StatefulSet', lastChange.namespace)).find(({ metadata, spec }) =>
+  const statefulSet = (await evidence.list('StatefulSet', lastChange.namespace)).find(({ metadata, spec }) =>
     spec?.volumeClaimTemplates?.some(
       (template) => lastChange.name.replace(/-\d+$/, '') === `${template.metadata?.name}-${metadata.name}`,
     ),
   );
-  if (owner === undefined) return diagnosis;
+  if (statefulSet === undefined) return diagnosis;
   const changes = await blame(evidence, {
-    ...refOf(owner),
+    ...refOf(statefulSet),
     fields: /^spec.volumeClaimTemplates/,
-    only: (change) =>
+    matchesField: (change) =>
       lastChange.fields.some(
         (claimChange) => change.field.endsWith(claimChange.field) && change.new === claimChange.new,
       ),
@@ -47,10 +47,10 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
     );
   if (claim.status?.phase === 'Bound') return createFinding('works', ref, `is bound to the volume ${volumeName}`);
   const kind = volumeName === '' ? 'StorageClass' : 'PersistentVolume';
-  const needed = { kind, namespace: '', name: volumeName || storageClassName };
-  const classOrVolume = await get(evidence, kind, needed);
-  if (needed.name !== '' && classOrVolume === undefined)
-    return prependSymptom(ref, 'is not bound', await diagnoseMissing(evidence, needed, ref));
+  const dependencyRef = { kind, namespace: '', name: volumeName || storageClassName };
+  const classOrVolume = await get(evidence, kind, dependencyRef);
+  if (dependencyRef.name !== '' && classOrVolume === undefined)
+    return prependSymptom(ref, 'is not bound', await diagnoseMissing(evidence, dependencyRef, ref));
   const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
   if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';

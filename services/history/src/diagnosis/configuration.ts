@@ -32,10 +32,10 @@ export async function findConfigChanges(
   }
   const suspects = [...suspectsByName.values()].slice(0, objectsMax).map(async (suspect): Promise<Suspect> => {
     // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and recreated.
-    const isReplaced =
+    const isRecreated =
       /^(ConfigMap|Secret)$/.test(suspect.kind) &&
       (await evidence.edits(suspect)).some(({ change }) => change.type === 'deleted');
-    const creation = isReplaced ? 'counts' : 'never';
+    const creation = isRecreated ? 'counts' : 'never';
     return { ...suspect, creation, ruledOutAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
   });
   const changes = await blame(evidence, ...(await Promise.all(suspects)));

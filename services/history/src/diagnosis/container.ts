@@ -2,7 +2,7 @@ import type { Probe } from '@kubelab/api';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Finding } from './contract.js';
 import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, warningOf } from './findings.js';
-import { listeningOn } from './listening.js';
+import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
 import { targetPortOf } from './ports.js';
@@ -78,9 +78,9 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
   const suspect = volume
     ? { ...source, fields: new RegExp(`volumes\\[${volume.name}\\]\\.image`) }
     : containerSuspect(context, 'image');
-  const only: Suspect['only'] = (change) =>
+  const matchesField: Suspect['matchesField'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
-  return createFinding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
+  return createFinding('broken', refOf(pod), text, await blame(evidence, { ...suspect, matchesField }));
 }
 
 /**
@@ -123,11 +123,11 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
       isInferred: false,
     });
   if (reason === 'OOMKilled') {
-    const killed = await failureFinding(
+    const oomFinding = await failureFinding(
       'ran out of memory (OOMKilled)',
       inferredSuspect(`resources.limits.memory|${programFields}`),
     );
-    return { ...killed, changes: markCircumstantial(killed.changes, ({ field }) => !field.includes('.env')) };
+    return { ...oomFinding, changes: markCircumstantial(oomFinding.changes, ({ field }) => !field.includes('.env')) };
   }
   const warning = await probeWarning(context, /^(Liveness|Startup)/);
   if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
@@ -206,8 +206,8 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const probe = isStarting ? container.startupProbe : container.readinessProbe;
   const targetPort = (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
   const port = targetPort === undefined ? undefined : targetPortOf({ port: 0, targetPort }, pod);
-  const listening = await listeningOn(evidence, pod, { port });
-  const sockets = 'text' in listening ? listening.text : '';
+  const listenStatus = await checkListening(evidence, pod, { port });
+  const sockets = 'text' in listenStatus ? listenStatus.text : '';
   const symptom =
     sockets === ''
       ? createFinding(state, ref, text, changes)
@@ -218,13 +218,13 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   });
 }
 
-function probeWarning({ evidence, pod, container }: ContainerCase, kind: RegExp) {
+function probeWarning({ evidence, pod, container }: ContainerCase, messagePattern: RegExp) {
   return warningOf(
     evidence,
     pod,
     /^Unhealthy$/,
     ({ message = '', involvedObject: { fieldPath } }) =>
-      kind.test(message) && (fieldPath?.endsWith(`{${container.name}}`) ?? true),
+      messagePattern.test(message) && (fieldPath?.endsWith(`{${container.name}}`) ?? true),
   );
 }
 

@@ -145,7 +145,7 @@ export interface ObjectChange extends Ref {
  * One step in a chain of causes. The object's name followed by `text` forms a sentence: `Service default/web`
  * `has no ready pod`.
  */
-export interface Link extends Ref {
+export interface CauseLink extends Ref {
   readonly text: string;
   /** The statement was observed, but its role as the cause of the previous link is inferred. */
   readonly isInferred?: true | undefined;
@@ -159,7 +159,7 @@ export interface Finding {
    */
   readonly state: 'works' | 'waiting' | 'off' | 'doubtful' | 'broken';
   /** From the symptom to the cause. */
-  readonly links: readonly Link[];
+  readonly links: readonly CauseLink[];
   /** The changes that led to the cause, oldest first. Empty: none is known. */
   readonly changes: readonly ObjectChange[];
   /** Advice for the user, other than undoing a change. */

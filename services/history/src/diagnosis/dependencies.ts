@@ -8,7 +8,7 @@ import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 import { kubectlArgsOf, nameOf } from './words.js';
-import { is, selects } from './workload-state.js';
+import { isKind, selects } from './workload-state.js';
 
 const dependenciesMax = 10;
 /** A deleted Service is suspected if a pod that names it becomes unready within this time. */
@@ -75,7 +75,7 @@ async function diagnoseDeletedService(
     namespace,
     matchesEdit: (before, after) =>
       after === undefined &&
-      is('Service', before) &&
+      isKind('Service', before) &&
       !existingKeys.has(keyOf(before)) &&
       !selects(before, pod) &&
       matchesHost(before, pod, hosts),

@@ -10,7 +10,7 @@ import { diagnoseNode } from './node.js';
 import { diagnosePod } from './pod.js';
 import { diagnoseService } from './service.js';
 import { diagnoseCronJob, diagnoseWorkload } from './workload.js';
-import { is, isWorkload, workloadKinds } from './workload-state.js';
+import { isKind, isWorkload, workloadKinds } from './workload-state.js';
 
 export const diagnosedKinds = [
   'Service',
@@ -36,12 +36,12 @@ export async function diagnose(
   usedPort?: ServicePort,
 ): Promise<Finding[]> {
   const object: KubeObject | undefined = await get(evidence, target.kind, target);
-  if (is('Service', object)) return diagnoseService(evidence, object, usedPort);
-  if (is('Ingress', object)) return diagnoseIngress(evidence, object);
-  if (is('Pod', object)) return diagnosePodAndDns(evidence, object);
-  if (is('PersistentVolumeClaim', object)) return [await diagnoseClaim(evidence, object)];
-  if (is('Node', object)) return [await diagnoseNode(evidence, object)];
-  if (is('CronJob', object)) return [await diagnoseCronJob(evidence, object)];
+  if (isKind('Service', object)) return diagnoseService(evidence, object, usedPort);
+  if (isKind('Ingress', object)) return diagnoseIngress(evidence, object);
+  if (isKind('Pod', object)) return diagnosePodAndDns(evidence, object);
+  if (isKind('PersistentVolumeClaim', object)) return [await diagnoseClaim(evidence, object)];
+  if (isKind('Node', object)) return [await diagnoseNode(evidence, object)];
+  if (isKind('CronJob', object)) return [await diagnoseCronJob(evidence, object)];
   if (object !== undefined && isWorkload(object)) return [await diagnoseWorkload(evidence, object)];
   return [{ ...(await diagnoseMissing(evidence, target)), state: 'off' }];
 }
@@ -54,7 +54,7 @@ async function diagnosePodAndDns(evidence: Evidence, pod: Pod): Promise<Finding[
 }
 
 /** Returns the latest change of any of these objects, regardless of which fields it changed. */
-export async function lastChange(
+export async function findLastChange(
   evidence: Evidence,
   objects: readonly Ref[],
 ): Promise<ObjectChange | undefined> {

@@ -1,7 +1,7 @@
 import { deepEqual, isKubeObject, type KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import { timeOf } from './findings.js';
-import { podCountsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
+import { podCountsOf, isKind, isRolloutComplete, isReady, isWorkload } from './workload-state.js';
 
 /**
  * Converts recorded writes to edits, skipping status updates and heartbeats. Each edit has the object before
@@ -10,7 +10,7 @@ import { podCountsOf, is, isComplete, isReady, isWorkload } from './workload-sta
  */
 export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[] {
   const stateByRevision = new Map<number | undefined, KubeObject | undefined>();
-  const latest = new Map<string, KubeObject>();
+  const latestByUid = new Map<string, KubeObject>();
   /**
    * Revisions of status updates whose spec has changed, which means that an earlier edit was not recorded.
    */
@@ -21,9 +21,9 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
     else {
       const { managedFields: _, ...metadata } = object.metadata;
       stateByRevision.set(revision, { ...object, metadata });
-      if (!stateByRevision.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec))
+      if (!stateByRevision.has(previous) && !deepEqual(latestByUid.get(uid)?.spec, object.spec))
         revisionsAfterGap.add(revision);
-      latest.set(uid, object);
+      latestByUid.set(uid, object);
     }
   }
   const edits: Edit[] = [];
@@ -49,8 +49,8 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
 
 function isHealthy(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
-  if (is('Pod', object)) return isReady(object);
-  if (is('CronJob', object))
+  if (isKind('Pod', object)) return isReady(object);
+  if (isKind('CronJob', object))
     return timeOf(object.status?.lastSuccessfulTime) >= timeOf(object.status?.lastScheduleTime);
-  return isWorkload(object) && isComplete(object) && podCountsOf(object).wanted > 0;
+  return isWorkload(object) && isRolloutComplete(object) && podCountsOf(object).wanted > 0;
 }

@@ -33,19 +33,19 @@ export function withStuckPodAdvice(
   { kind, spec, status }: Workload,
   pods: readonly Pod[],
 ): Finding {
-  const link = diagnosis.links.find((candidate) => candidate.kind === 'Pod');
-  if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || link === undefined) return diagnosis;
+  const podLink = diagnosis.links.find((candidate) => candidate.kind === 'Pod');
+  if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || podLink === undefined) return diagnosis;
   const isTemplateChange = diagnosis.changes
     .at(-1)
     ?.fields.some(({ field }) => field.startsWith('spec.template'));
   if (diagnosis.state !== 'broken' || !isTemplateChange) return diagnosis;
-  const { labels } = pods.find(({ metadata }) => metadata.name === link.name)?.metadata ?? {};
-  const lead =
+  const { labels } = pods.find(({ metadata }) => metadata.name === podLink.name)?.metadata ?? {};
+  const prefix =
     labels?.['controller-revision-hash'] === status?.updateRevision
       ? 'Then'
       : 'The template has changed since. If it is correct now,';
   const advice =
-    `${lead} delete the pod, because it blocks the StatefulSet's rollout: ` +
-    `'kubectl delete ${kubectlArgsOf(link)}'.`;
+    `${prefix} delete the pod, because it blocks the StatefulSet's rollout: ` +
+    `'kubectl delete ${kubectlArgsOf(podLink)}'.`;
   return { ...diagnosis, remedy: [advice, diagnosis.remedy].filter(Boolean).join(' ') };
 }

@@ -14,11 +14,11 @@ export type {
 } from './contract.js';
 export { diagnoseLostClients, diagnoseNameLookup } from './denied-dns.js';
 export { servicesNamedBy } from './dependencies.js';
-export { diagnose, diagnosedKinds, lastChange, type Target } from './diagnose.js';
+export { diagnose, diagnosedKinds, findLastChange, type Target } from './diagnose.js';
 export { readyCount, serviceOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
 export { prependSymptom, createFinding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
-export { listeningOn } from './listening.js';
+export { checkListening } from './listening.js';
 export { diagnoseNotReady } from './node.js';
 export {
   acceptsConnections,
@@ -32,4 +32,4 @@ export { hasOldValue } from './program-failure.js';
 export { backendsOf, hasOtherController, portOf } from './routes.js';
 export { withStrandedClients } from './stranded-clients.js';
 export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from './words.js';
-export { controllerOf, is, selects, sourceOf } from './workload-state.js';
+export { controllerOf, isKind, selects, sourceOf } from './workload-state.js';

@@ -73,11 +73,11 @@ async function diagnoseBackend(
   const backendPort = backend.port?.name || backend.port?.number;
   const changes = await blame(
     evidence,
-    { ...ingress, fields: /service\.port/, only: (change) => change.new === JSON.stringify(backendPort) },
+    { ...ingress, fields: /service\.port/, matchesField: (change) => change.new === JSON.stringify(backendPort) },
     {
       ...ref,
       fields: /\.port$/,
-      only: ({ field, old }) => old === `${backendPort}` || field.includes(`[${backendPort}]`),
+      matchesField: ({ field, old }) => old === `${backendPort}` || field.includes(`[${backendPort}]`),
     },
   );
   return [{ ...createFinding('broken', ref, `has no port ${backendPort}`, changes), symptom: 'noRoute' }];

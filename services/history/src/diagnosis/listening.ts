@@ -7,7 +7,7 @@ import { socketsOf } from './observed-traffic.js';
 
 const addressesMax = 4;
 
-export type Listening =
+export type ListenStatus =
   | { readonly state: 'unknown' | 'listening' }
   | {
       readonly state: 'wrongAddress' | 'wrongPort' | 'none';
@@ -18,20 +18,20 @@ export type Listening =
     };
 
 /** Reports whether the pod has a socket that other pods can reach on this port. */
-export async function listeningOn(
+export async function checkListening(
   evidence: Evidence,
   pod: Pod,
   { port, protocol = 'TCP' }: { readonly port: number | undefined; readonly protocol?: string | undefined },
-): Promise<Listening> {
+): Promise<ListenStatus> {
   const sample = await socketsOf(evidence, pod);
   if (sample === undefined || port === undefined || protocol === 'SCTP') return { state: 'unknown' };
   // Without root, the process runtime remaps ports below 1024 by adding `fallbackPortOffset`.
   const ports = port < 1_024 ? [port, port + fallbackPortOffset] : [port];
-  const matching = sample.listening.filter(
+  const socketsOnPort = sample.listening.filter(
     (socket) => ports.includes(socket.port) && socket.protocol === protocol,
   );
   const reachable = ['0.0.0.0', '::', ...sample.addresses];
-  if (matching.some(({ address }) => reachable.includes(address))) return { state: 'listening' };
+  if (socketsOnPort.some(({ address }) => reachable.includes(address))) return { state: 'listening' };
   // Ignore a sample from before the pod's last readiness change, because the pod may have opened the port
   // since. The extra second allows for the rounded timestamp.
   if (sample.timeMs < timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)
@@ -39,9 +39,9 @@ export async function listeningOn(
   // On the host network, any process of the node may serve the port.
   if (sample.isTruncated || (protocol === 'UDP' && sample.lacksUdp) || pod.spec?.hostNetwork)
     return { state: 'unknown' };
-  if (matching.length > 0) {
-    const text = `listens only on ${formatSockets(matching)}, so it refuses connections to its pod IP`;
-    return { state: 'wrongAddress', text, sockets: matching };
+  if (socketsOnPort.length > 0) {
+    const text = `listens only on ${formatSockets(socketsOnPort)}, so it refuses connections to its pod IP`;
+    return { state: 'wrongAddress', text, sockets: socketsOnPort };
   }
   const sockets = sample.listening;
   const text = `does not listen on port ${port}/${protocol}`;

@@ -3,7 +3,7 @@ import type { Evidence, Finding, ObjectChange } from './contract.js';
 import { prependSymptom, conditionOf, createFinding, get, refOf, timeOf } from './findings.js';
 import { diagnoseNotReady } from './node.js';
 import { diagnosePod } from './pod.js';
-import { controllerOf, is, selects } from './workload-state.js';
+import { controllerOf, isKind, selects } from './workload-state.js';
 
 /**
  * For a Service without pods, explains what happened to its last pod: it failed, was evicted, or lost a
@@ -17,12 +17,12 @@ export async function diagnoseLostPod(
   const { namespace } = refOf(service);
   const remaining = (await evidence.list('Pod', namespace))
     .filter((pod) => selects(service, pod))
-    .map((pod) => ({ pod, lostMs: timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
-    .sort((a, b) => b.lostMs - a.lostMs);
-  for (const { pod, lostMs } of remaining) {
+    .map((pod) => ({ pod, lostAtMs: timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
+    .sort((a, b) => b.lostAtMs - a.lostAtMs);
+  for (const { pod, lostAtMs } of remaining) {
     const podFinding = await diagnosePod(evidence, pod);
     if (podFinding.isFault && (removal === undefined || removal.kind === 'Pod')) return podFinding;
-    if (pod.metadata.deletionTimestamp || lostMs < (removal?.timeMs ?? 0)) continue;
+    if (pod.metadata.deletionTimestamp || lostAtMs < (removal?.timeMs ?? 0)) continue;
     return podFinding.state === 'works' ? { ...podFinding, state: 'off' } : podFinding;
   }
   if (removal !== undefined && removal.kind !== 'Pod') return undefined;
@@ -30,24 +30,24 @@ export async function diagnoseLostPod(
     ({ before }) => isKubeObject(before) && selects(service, before),
   );
   const pod = edit?.before;
-  if (edit === undefined || !isKubeObject(pod) || !is('Pod', pod)) return undefined;
+  if (edit === undefined || !isKubeObject(pod) || !isKind('Pod', pod)) return undefined;
   const ref = refOf(pod);
   const nodeName = pod.spec?.nodeName ?? '';
   const node = await get(evidence, 'Node', { namespace: '', name: nodeName });
   const failure = node && diagnoseNotReady(node);
   const disruption = conditionOf(pod, 'DisruptionTarget');
-  const isBare = controllerOf(pod) === undefined;
+  const isBarePod = controllerOf(pod) === undefined;
   if (disruption?.status === 'True') {
     const text = `was evicted from ${nodeName} (${disruption.reason})`;
-    const remedy = isBare ? 'No controller replaces this pod. Create it again.' : undefined;
+    const remedy = isBarePod ? 'No controller replaces this pod. Create it again.' : undefined;
     // Treat an eviction from a failed node as a cluster fault, which the node's incident report covers, even
     // after the node has recovered.
     const isFault = disruption.reason === 'DeletionByPodGC' || undefined;
     return failure
       ? prependSymptom(ref, text, failure)
-      : { ...createFinding(isBare ? 'broken' : 'waiting', ref, text), remedy, isFault };
+      : { ...createFinding(isBarePod ? 'broken' : 'waiting', ref, text), remedy, isFault };
   }
-  if (isBare) return undefined;
+  if (isBarePod) return undefined;
   // Operators such as Patroni move a label like role=primary from pod to pod.
   const isRelabeled = isKubeObject(edit.after) && !selects(service, edit.after);
   const text = isRelabeled ? `was relabeled by ${edit.change.user}` : 'was deleted';

@@ -8,7 +8,7 @@ export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
   return {
     ...source,
     fields: /^spec.*(Ref\.(name|key)|[a-z]Name|(configMap|secret|service)\.name|\]\.key)$/,
-    only: (change) => names.some((name) => change.new === JSON.stringify(name)),
+    matchesField: (change) => names.some((name) => change.new === JSON.stringify(name)),
   };
 }
 
@@ -49,7 +49,7 @@ export async function diagnoseConfigError(
   const removal: Suspect = {
     ...scope,
     name,
-    only: (change) => change.old === undefined || change.new === undefined,
+    matchesField: (change) => change.old === undefined || change.new === undefined,
     matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
   const changes = await blame(evidence, removal, referenceTo(source, key, name ?? key));

@@ -43,8 +43,8 @@ export function acceptsConnections(
 
 /** Returns undefined if the pod's sockets are not observed. */
 export async function socketsOf(evidence: Evidence, pod: Pod): Promise<ObservedPod | undefined> {
-  const observed = await evidence.sockets(pod.metadata.namespace ?? '');
-  return observed.find((sample) => sample.pod === keyOf(pod) && sample.uid === pod.metadata.uid);
+  const samples = await evidence.sockets(pod.metadata.namespace ?? '');
+  return samples.find((sample) => sample.pod === keyOf(pod) && sample.uid === pod.metadata.uid);
 }
 
 /** Whether the pod has sent data to a client in its latest sample, which began after `sinceMs`. */

@@ -11,7 +11,7 @@ export const startupGraceMs = 30_000;
 /** The kubelet needs a moment after the grace period to remove a pod. */
 const removalMs = 5_000;
 
-export function isNew({ metadata }: KubeObject, nowMs: number): boolean {
+export function isRecentlyCreated({ metadata }: KubeObject, nowMs: number): boolean {
   return nowMs - timeOf(metadata.creationTimestamp) <= startupGraceMs;
 }
 

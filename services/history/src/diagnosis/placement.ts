@@ -3,8 +3,8 @@ import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { prependSymptom, conditionOf, createFinding, markExpected, refOf } from './findings.js';
 import { customTaints, diagnoseNotReady } from './node.js';
-import { isNew } from './on-time.js';
-import { is } from './workload-state.js';
+import { isRecentlyCreated } from './on-time.js';
+import { isKind } from './workload-state.js';
 
 /** Limit of nodes whose edits are read. */
 const nodesMax = 10;
@@ -22,7 +22,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Scaling down cannot cause a shortage of resources. */
-export const isNotScaleDown: NonNullable<Suspect['only']> = (change) =>
+export const isNotScaleDown: NonNullable<Suspect['matchesField']> = (change) =>
   change.field !== 'spec.replicas' || Number(change.new) > Number(change.old ?? 1);
 
 /**
@@ -37,22 +37,22 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       reason === 'SchedulingGated'
         ? 'is blocked by its schedulingGates'
         : `is waiting for the scheduler "${pod.spec?.schedulerName}"`;
-    const only: Suspect['only'] = (change) => change.new !== '"default-scheduler"';
+    const matchesField: Suspect['matchesField'] = (change) => change.new !== '"default-scheduler"';
     const waitingFinding = createFinding(
       'waiting',
       ref,
       text,
-      await blame(evidence, { ...source, fields: /schedulerName$/, only }),
+      await blame(evidence, { ...source, fields: /schedulerName$/, matchesField }),
     );
-    const isDefault = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
-    return isDefault ? { ...markExpected(waitingFinding, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : waitingFinding;
+    const usesDefaultScheduler = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
+    return usesDefaultScheduler ? { ...markExpected(waitingFinding, isRecentlyCreated(pod, evidence.nowMs)), waitsFor: 'scheduler' } : waitingFinding;
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return createFinding('waiting', ref, text);
-  const matches = compileRequiredAffinity(pod) ?? (() => true);
+  const matchesAffinity = compileRequiredAffinity(pod) ?? (() => true);
   const isEligibleNode = (node: KubeObject | undefined) =>
-    is('Node', node) &&
-    matches(node) &&
+    isKind('Node', node) &&
+    matchesAffinity(node) &&
     node.spec?.unschedulable !== true &&
     customTaints(node).every((taint) =>
       pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
@@ -65,7 +65,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   const workloadChanges =
     fieldPattern === ''
       ? []
-      : await blame(evidence, { ...source, fields: new RegExp(fieldPattern), only: isNotScaleDown });
+      : await blame(evidence, { ...source, fields: new RegExp(fieldPattern), matchesField: isNotScaleDown });
   if (workloadChanges.length > 0) return createFinding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
   const matchesEdit = becameTrue((state) => !isEligibleNode(state));

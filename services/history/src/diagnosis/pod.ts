@@ -5,7 +5,7 @@ import type { Evidence, Finding, Ref } from './contract.js';
 import { prependSymptom, conditionOf, createFinding, get, markExpected, refOf, warningOf, worst } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReady } from './node.js';
-import { isNew, isTerminatingOnTime } from './on-time.js';
+import { isRecentlyCreated, isTerminatingOnTime } from './on-time.js';
 import { diagnosePlacement } from './placement.js';
 import { controllerOf, isReady, sourceOf } from './workload-state.js';
 
@@ -38,9 +38,9 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
     const node = await get(evidence, 'Node', nodeRef);
     const nodeFinding = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : diagnoseNotReady(node);
-    const isMisnamed = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
+    const hasWrongNodeName = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
     if (nodeFinding !== undefined)
-      return prependSymptom(ref, `is on ${spec.nodeName}`, isMisnamed ? nodeFinding : { ...nodeFinding, isFault: true });
+      return prependSymptom(ref, `is on ${spec.nodeName}`, hasWrongNodeName ? nodeFinding : { ...nodeFinding, isFault: true });
   }
   if (metadata.deletionTimestamp)
     return createFinding(
@@ -56,12 +56,12 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     return { ...createFinding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
   }
   const pvcFinding = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
-  const needsClaim =
+  const isBlockedByPvc =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
-  if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || needsClaim))
+  if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || isBlockedByPvc))
     return markExpected(
       prependSymptom(ref, 'is waiting for a volume', pvcFinding),
-      pvcFinding.state === 'waiting' && isNew(pod, evidence.nowMs),
+      pvcFinding.state === 'waiting' && isRecentlyCreated(pod, evidence.nowMs),
     );
   return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
 }
@@ -78,7 +78,7 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
   }
   const containerFinding = worst(findings);
   if (containerFinding !== undefined) return containerFinding;
-  const starting = (text: string) => markExpected(createFinding('waiting', ref, text), isNew(pod, evidence.nowMs));
+  const starting = (text: string) => markExpected(createFinding('waiting', ref, text), isRecentlyCreated(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')
     return starting(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
   const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};

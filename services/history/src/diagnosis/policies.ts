@@ -15,7 +15,7 @@ import { serviceOf } from './endpoints.js';
 import { createFinding, refOf, timeOf } from './findings.js';
 import { acceptsConnections, keepsFailing, sameMomentMs, staleMs } from './observed-traffic.js';
 import { targetPortOf } from './ports.js';
-import { is } from './workload-state.js';
+import { isKind } from './workload-state.js';
 
 /** Limit of pods whose policies are searched for the last change. */
 const blockedPodsMax = 5;
@@ -53,7 +53,7 @@ export async function diagnosePolicies(
     protocol: (port.protocol ?? 'TCP') as Protocol,
     port: targetPortOf(port, pod) ?? 0,
   }));
-  const isClosed = (target: Pod) => {
+  const deniesAllIngress = (target: Pod) => {
     const selecting = index.selecting(target, 'ingress');
     const allowsPort = selecting
       .flatMap(({ rules }) => rules)
@@ -67,7 +67,7 @@ export async function diagnosePolicies(
       );
     return selecting.length > 0 && !allowsPort;
   };
-  if (pods.every(isClosed)) {
+  if (pods.every(deniesAllIngress)) {
     const policyNames = index.selecting(pod, 'ingress').map(({ key }) => key);
     const text = `is blocked by NetworkPolicy ${policyNames.join(', ')}, which allows no ingress traffic to its ports`;
     const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
@@ -127,8 +127,8 @@ async function diagnoseDeniedClients(
   // Denying some clients while serving others is normally intended. Report it only if a policy change blocked
   // pods that already existed.
   const changedAtMs = changes.at(-1)?.timeMs ?? 0;
-  const isOlder = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedAtMs;
-  const blocksExistingClients = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
+  const predatesChange = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedAtMs;
+  const blocksExistingClients = clients.length === 0 ? predatesChange(pod) : clients.some(predatesChange);
   if (!blocksExistingClients && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
   const [client] = clients.map(keyOf);
   const text = `has clients${client ? `, such as ${client},` : ''} that no rule of NetworkPolicy ${[...denyingPolicies].join(', ')} allows`;
@@ -148,7 +148,7 @@ async function namespaceLabelSuspects(
   const currentNamespaces = await evidence.list('Namespace');
   const distinctClients = [...new Set(clients)].slice(0, blockedPodsMax);
   const deniesClient = (editedNamespace: KubeObject | undefined): boolean => {
-    if (!is('Namespace', editedNamespace)) return true;
+    if (!isKind('Namespace', editedNamespace)) return true;
     const namespaces = currentNamespaces.map((candidate) =>
       candidate.metadata.name === editedNamespace.metadata.name ? editedNamespace : candidate,
     );
@@ -218,7 +218,7 @@ export async function diagnoseDenial(
  */
 function policySuspect({ metadata }: Pod, type: 'Ingress' | 'Egress'): Suspect {
   const rulesOf = (policy: KubeObject | undefined) =>
-    is('NetworkPolicy', policy) &&
+    isKind('NetworkPolicy', policy) &&
     policy.spec?.policyTypes?.includes(type) &&
     matchesSelector(policy.spec.podSelector ?? {}, metadata.labels ?? {})
       ? ((type === 'Ingress' ? policy.spec.ingress : policy.spec.egress) ?? [])

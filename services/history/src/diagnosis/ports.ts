@@ -6,7 +6,7 @@ import { keyOf } from '@kubelab/client';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { prependSymptom, conditionOf, createFinding, refOf, timeOf } from './findings.js';
-import { listeningOn } from './listening.js';
+import { checkListening } from './listening.js';
 import {
   acceptsConnections,
   keepsFailing,
@@ -15,7 +15,7 @@ import {
   trafficOfPort,
 } from './observed-traffic.js';
 import { configEditSuspects } from './settings.js';
-import { is, sourceOf } from './workload-state.js';
+import { isKind, sourceOf } from './workload-state.js';
 
 /**
  * The time that a change may need to take effect. If connections still worked this long after a change, the
@@ -26,7 +26,7 @@ const rolloutMs = 60_000;
  * A pod without a readiness probe gets connections before it listens. A newly ready pod may take this long to
  * start listening.
  */
-const listenMs = 10_000;
+const listenGraceMs = 10_000;
 const programFields = /\]\.(image$|command|args|env)/;
 
 /** The input for diagnosing a Service. */
@@ -86,7 +86,7 @@ function delayedEditSuspect(service: Service, pod: Pod, sinceMs: number): Suspec
     ...refOf(service),
     fields: /targetPort$/,
     matchesEdit: (before) =>
-      is('Service', before) && (before.spec?.ports ?? []).every((port) => isDeclared(port, pod)),
+      isKind('Service', before) && (before.spec?.ports ?? []).every((port) => isDeclared(port, pod)),
     sinceMs,
     isInferred: true,
   };
@@ -107,17 +107,17 @@ export async function diagnoseTargetPort(
   const { failures, succeededMs = 0 } = traffic;
   const isRefused = failures !== undefined && failures.count > failures.denied;
   const portCase = { ...serviceCase, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
-  const mismatch = `${targetText(port)}, but ${declarationText(portCase)}`;
+  const mismatchText = `${targetText(port)}, but ${declarationText(portCase)}`;
   if (pods.every((candidate) => targetPortOf(port, candidate) === undefined))
     return createFinding(
       'broken',
       refOf(service),
-      mismatch,
+      mismatchText,
       await blamePort({ ...portCase, traffic: {}, refusedMs: undefined }, true),
     );
   const socketFinding = await diagnoseSockets(portCase);
   if (socketFinding !== undefined) return socketFinding;
-  const { state } = await listeningOn(evidence, pod, { ...port, port: targetPortOf(port, pod) });
+  const { state } = await checkListening(evidence, pod, { ...port, port: targetPortOf(port, pod) });
   const isUndeclared = state !== 'listening' && declaredPorts(pod).length > 0 && !isDeclared(port, pod);
   if (isRefused) {
     const isStale = evidence.nowMs - failures.toMs > staleMs;
@@ -132,7 +132,7 @@ export async function diagnoseTargetPort(
   const changes = await blamePort(portCase, true);
   const [change] = changes;
   const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + sameMomentMs : 0);
-  return hasWorked ? undefined : createFinding('doubtful', refOf(service), mismatch, changes);
+  return hasWorked ? undefined : createFinding('doubtful', refOf(service), mismatchText, changes);
 }
 
 function targetText({ port, targetPort = port, protocol = 'TCP' }: ServicePort): string {
@@ -157,18 +157,18 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   const listenStates = await Promise.all(
     pods.map(async (pod) => ({
       pod,
-      ...(await listeningOn(evidence, pod, { ...port, port: targetPortOf(port, pod) })),
+      ...(await checkListening(evidence, pod, { ...port, port: targetPortOf(port, pod) })),
     })),
   );
-  const notListening = listenStates.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
-  const [firstMismatch] = notListening;
+  const podsWithoutSocket = listenStates.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
+  const [firstMismatch] = podsWithoutSocket;
   if (firstMismatch === undefined) return undefined;
   const { pod, state, text, sockets } = firstMismatch;
-  const isPartial = notListening.length < pods.length;
-  const isNew = state !== 'wrongAddress' && evidence.nowMs - readySinceMs(pod) < listenMs;
+  const isPartial = podsWithoutSocket.length < pods.length;
+  const isNewlyReady = state !== 'wrongAddress' && evidence.nowMs - readySinceMs(pod) < listenGraceMs;
   // Many Services list ports that are never used, and a headless one may exist only for its DNS records.
   const mayBeUnused = service.spec?.clusterIP === 'None' || (service.spec?.ports?.length ?? 0) > 1;
-  if (refusedMs === undefined && (isNew || mayBeUnused)) return undefined;
+  if (refusedMs === undefined && (isNewlyReady || mayBeUnused)) return undefined;
   const suspects = await blame(
     evidence,
     ...(state === 'wrongAddress'
@@ -203,7 +203,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   )
     return undefined;
   const isServiceEdit = changes[0]?.kind === 'Service' && changes[0].type === 'updated';
-  const isCertain = (!isNew || isServiceEdit) && (state !== 'none' || keepsFailing(traffic));
+  const isCertain = (!isNewlyReady || isServiceEdit) && (state !== 'none' || keepsFailing(traffic));
   const cause = createFinding(isCertain ? 'broken' : 'doubtful', refOf(pod), text, changes);
   return {
     ...prependSymptom(refOf(service), targetText(port), cause),
@@ -226,11 +226,11 @@ async function blameConfigEdit(
       .replaceAll('\\n', ' ')
       .split(/[^\w.]+/)
       .includes(value);
-  const only: Suspect['only'] = (change) =>
+  const matchesField: Suspect['matchesField'] = (change) =>
     values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + sameMomentMs;
-  return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, only, untilMs })))).slice(-1);
+  return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(-1);
 }
 
 /** Explains failed connections when the pods' listening sockets show no cause. */
@@ -240,7 +240,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   const lastFailedAtMs = traffic.failures?.toMs ?? 0;
   const changes = await blamePort(portCase, isUndeclared);
   const isStarting =
-    changes[0]?.kind !== 'Service' && pods.some((pod) => lastFailedAtMs - readySinceMs(pod) < listenMs);
+    changes[0]?.kind !== 'Service' && pods.some((pod) => lastFailedAtMs - readySinceMs(pod) < listenGraceMs);
   const isStale = evidence.nowMs - lastFailedAtMs > staleMs && changes.length === 0;
   const state = isStarting || isStale || !keepsFailing(traffic) ? 'doubtful' : 'broken';
   const { backend } =
@@ -273,7 +273,7 @@ function portEdit({ service, port }: PortCase, sinceMs: number): Suspect {
   return {
     ...refOf(service),
     fields: /(targetPort|protocol)$|^spec.selector/,
-    only: ({ field, old }) =>
+    matchesField: ({ field, old }) =>
       field === 'spec.selector' ? old !== undefined : field.includes(`[${port.name || 0}]`),
     sinceMs,
   };
@@ -327,7 +327,7 @@ export async function diagnoseClosedPort(
 ): Promise<Finding | undefined> {
   if (succeededMs === undefined || evidence.nowMs - succeededMs < sameMomentMs) return undefined;
   const exposedPortsOf = (object: KubeObject | undefined) =>
-    is('Service', object)
+    isKind('Service', object)
       ? (object.spec?.ports ?? []).flatMap(({ port, nodePort = port, protocol }) => [
           `${port}/${protocol}`,
           `${nodePort}/${protocol}`,

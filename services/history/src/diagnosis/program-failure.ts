@@ -1,5 +1,5 @@
 import type { Container, ContainerStatus, Pod } from '@kubelab/api';
-import { blame, markCircumstantial, mentions } from './blame.js';
+import { blame, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
 import { createFinding, probablyBecause, refOf, timeOf } from './findings.js';
@@ -32,9 +32,9 @@ export async function explainProgramFailure(
   symptom: Finding,
   run: { readonly output: string; readonly sinceMs: number },
 ): Promise<Finding> {
-  const isEvident = (change: FieldChange) =>
-    decisiveFields.test(change.field) || mentions(run.output, change);
-  const weighed = { ...symptom, changes: markCircumstantial(symptom.changes, isEvident) };
+  const hasEvidence = (change: FieldChange) =>
+    decisiveFields.test(change.field) || mentionsChange(run.output, change);
+  const weighed = { ...symptom, changes: markCircumstantial(symptom.changes, hasEvidence) };
   const cause =
     (await diagnoseServiceLink(context, run.output)) ??
     (await diagnoseDependencies(context, run)) ??

@@ -20,7 +20,7 @@ const ruleSuspect = (kind: string, namespace: string, name: string | undefined, 
 const sizeSuspect = (source: Ref): Suspect => ({
   ...source,
   fields: /\.resources\.|^spec.(replicas|parallelism)/,
-  only: isNotScaleDown,
+  matchesField: isNotScaleDown,
 });
 const templateSuspect = (source: Ref): Suspect => ({
   ...source,
@@ -44,7 +44,7 @@ function webhookSuspects(webhookName: string): Suspect[] {
       undefined,
       /\]\.(clientConfig|failurePolicy|rules|\w+Selector)/,
     ),
-    only: ({ field, old }) =>
+    matchesField: ({ field, old }) =>
       field.includes(`[${webhookName}]`) && (old !== undefined || /url$|service$|Policy$/.test(field)),
     matchesEdit: (_before, after) => findWebhook(after, webhookName) !== undefined,
   }));
@@ -114,7 +114,7 @@ async function blameUnreachableWebhook(evidence: Evidence, webhookName: string):
   const server = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)?.clientConfig.service;
   if (server === undefined) return [configChange];
   const service = await get(evidence, 'Service', server);
-  const later = {
+  const laterEditFilter = {
     namespace: server.namespace,
     fields: /^spec/,
     sinceMs: configChange.timeMs,
@@ -123,8 +123,8 @@ async function blameUnreachableWebhook(evidence: Evidence, webhookName: string):
   } as const;
   const changes = await blame(
     evidence,
-    { ...later, kind: 'Service', name: server.name },
-    { ...later, kind: 'Deployment', matchesEdit: (before) => selects(service, before) },
+    { ...laterEditFilter, kind: 'Service', name: server.name },
+    { ...laterEditFilter, kind: 'Deployment', matchesEdit: (before) => selects(service, before) },
   );
   return [configChange, ...changes.slice(-1)];
 }

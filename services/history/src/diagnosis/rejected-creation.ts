@@ -4,7 +4,7 @@ import type { Evidence, Finding } from './contract.js';
 import { conditionOf, createFinding, refOf, timeOf, warningOf } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
 import { blameAdmissionError } from './refusal.js';
-import { controllerOf, podCountsOf, is, sourceOf, type Workload } from './workload-state.js';
+import { controllerOf, podCountsOf, isKind, sourceOf, type Workload } from './workload-state.js';
 
 /** Explains why one of the controllers that own the pods cannot create more. */
 export async function diagnoseRejectedPods(
@@ -81,7 +81,7 @@ async function rejectionFinding(
 /** Returns the number of pods below which the controller tries to create another. */
 function desiredPodCount(owner: Workload): number {
   const object: KubeObject = owner;
-  if (is('Job', object)) {
+  if (isKind('Job', object)) {
     const { parallelism = 1, completions } = object.spec ?? {};
     const { succeeded = 0, failed = 0 } = object.status ?? {};
     if (failed > 0 && conditionOf(object, 'Failed')?.status === 'True') return 0;

@@ -9,10 +9,10 @@ export function backendsOf({ spec: { defaultBackend, rules = [] } = {} }: Ingres
 
 export function portOf({ spec }: Service, { port = {} }: IngressServiceBackend): ServicePort | undefined {
   const nameOrNumber = port.name || port.number;
-  const matching = (spec?.ports ?? []).filter(
+  const matchingPorts = (spec?.ports ?? []).filter(
     (candidate) => candidate.name === nameOrNumber || candidate.port === nameOrNumber,
   );
-  return matching.find(({ protocol = 'TCP' }) => protocol === 'TCP') ?? matching[0];
+  return matchingPorts.find(({ protocol = 'TCP' }) => protocol === 'TCP') ?? matchingPorts[0];
 }
 
 export function hasPort(service: Service, backend: IngressServiceBackend): boolean {

@@ -73,8 +73,8 @@ async function diagnoseSelector(
     }),
   );
   const removal = (await blame(evidence, ...removalSuspects)).at(-1);
-  const lost = previousTarget === undefined ? await diagnoseLostPod(evidence, service, removal) : undefined;
-  if (lost !== undefined) return [lost];
+  const lostPodFinding = previousTarget === undefined ? await diagnoseLostPod(evidence, service, removal) : undefined;
+  if (lostPodFinding !== undefined) return [lostPodFinding];
   const text = `selects ${labelSelectorText({ matchLabels: selector })}, which matches no pod`;
   if (removal?.fields.every(({ field }) => field.endsWith('deletionTimestamp')))
     return [createFinding('off', ref, text, [removal])];

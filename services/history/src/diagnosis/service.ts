@@ -19,7 +19,7 @@ import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './port
 import { backendsOf, hasPort, portOf } from './routes.js';
 import { diagnoseSelection } from './selection.js';
 import { pluralize } from './words.js';
-import { controllerOf, is, isReady, selects } from './workload-state.js';
+import { controllerOf, isKind, isReady, selects } from './workload-state.js';
 
 /**
  * Diagnoses a Service. Returns one finding for each problem, or a single `works` finding. With `usedPort`,
@@ -63,8 +63,8 @@ export async function diagnoseService(
   for (const cause of [policy, closedPortFinding]) {
     if (cause !== undefined) findings.push(await withConnectionSymptom(serviceCase, cause));
   }
-  const local = await diagnoseTrafficPolicy(serviceCase);
-  if (local !== undefined) return [...findings, await withConnectionSymptom(serviceCase, local)];
+  const localPolicyFinding = await diagnoseTrafficPolicy(serviceCase);
+  if (localPolicyFinding !== undefined) return [...findings, await withConnectionSymptom(serviceCase, localPolicyFinding)];
   for (const [index, { port, protocol = 'TCP' }] of ports.entries()) {
     const cause = portFindings[index];
     if (cause === undefined) continue;
@@ -97,7 +97,7 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
   const portEditFilter: Omit<Suspect, 'kind'> = {
     namespace,
     fields: /ports\[[^\]]*\]\.port$/,
-    only: (change) => change.old !== undefined && change.new !== undefined,
+    matchesField: (change) => change.old !== undefined && change.new !== undefined,
     sinceMs: Math.min(traffic.succeededMs ?? fromMs, fromMs) - sameMomentMs,
     untilMs: fromMs + sameMomentMs,
     creation: 'never',
@@ -105,7 +105,7 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
   };
   // Skip controller-managed EndpointSlices, because they only mirror an edit of another object.
   const matchesEdit: Suspect['matchesEdit'] = (_before, after) =>
-    is('EndpointSlice', after) && serviceOf(after) === keyOf(service) && controllerOf(after) === undefined;
+    isKind('EndpointSlice', after) && serviceOf(after) === keyOf(service) && controllerOf(after) === undefined;
   const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
   return isManual
     ? blame(evidence, { ...portEditFilter, kind: 'EndpointSlice', matchesEdit }, { ...portEditFilter, kind: 'Endpoints', name })
@@ -178,6 +178,6 @@ async function diagnoseTrafficPolicy({
     'broken',
     ref,
     text,
-    await blame(evidence, { ...ref, fields: /TrafficPolicy$/, only: (change) => change.new === '"Local"' }),
+    await blame(evidence, { ...ref, fields: /TrafficPolicy$/, matchesField: (change) => change.new === '"Local"' }),
   );
 }

@@ -39,7 +39,7 @@ export function isWorkload(object: KubeObject): object is Workload {
   return workloadKinds.some((kind) => kind === object.kind);
 }
 
-export function is<Kind extends keyof ObjectsByKind>(
+export function isKind<Kind extends keyof ObjectsByKind>(
   kind: Kind,
   object: KubeObject | undefined,
 ): object is ObjectsByKind[Kind] {
@@ -68,15 +68,15 @@ export function podCountsOf({
   };
 }
 
-export function isObserved({ kind, metadata, status }: Workload): boolean {
+export function isGenerationObserved({ kind, metadata, status }: Workload): boolean {
   return kind === 'Job' || (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 
 /** Whether all desired pods are up to date and ready, and no old pods remain. */
-export function isComplete(workload: Workload): boolean {
+export function isRolloutComplete(workload: Workload): boolean {
   const { wanted, ready, updated } = podCountsOf(workload);
   const hasOldPods = (workload.status?.replicas ?? 0) > updated;
-  return isObserved(workload) && ready >= wanted && updated >= wanted && !hasOldPods;
+  return isGenerationObserved(workload) && ready >= wanted && updated >= wanted && !hasOldPods;
 }
 
 export function isRollingOut(workload: Workload): boolean {
@@ -91,17 +91,17 @@ export function controllerOf({ metadata }: KubeObject) {
 }
 
 /** Returns the object that defines a pod: its Deployment, for example, or the pod itself. */
-export async function sourceOf(evidence: Evidence, object: KubeObject, levels = 2): Promise<KubeObject> {
+export async function sourceOf(evidence: Evidence, object: KubeObject, depthMax = 2): Promise<KubeObject> {
   const { kind: ownerKind, name = '' } = controllerOf(object) ?? {};
   const kind = [...workloadKinds, 'CronJob' as const].find((candidate) => candidate === ownerKind);
   const owner =
-    kind && levels > 0 && (await get(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
-  return owner ? sourceOf(evidence, owner, levels - 1) : object;
+    kind && depthMax > 0 && (await get(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
+  return owner ? sourceOf(evidence, owner, depthMax - 1) : object;
 }
 
 function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined {
-  if (is('Pod', object)) return object;
-  if (is('CronJob', object)) return object.spec?.jobTemplate.spec?.template;
+  if (isKind('Pod', object)) return object;
+  if (isKind('CronJob', object)) return object.spec?.jobTemplate.spec?.template;
   return object && isWorkload(object) ? object.spec?.template : undefined;
 }
 
@@ -109,6 +109,6 @@ export const labelsOf = (object: KubeObject | undefined) => templateOf(object)?.
 
 /** Whether a Service selects a pod, or the pods of a workload. */
 export function selects(service: KubeObject | undefined, object: KubeObject | undefined): boolean {
-  const matchLabels = (is('Service', service) && service.spec?.selector) || {};
+  const matchLabels = (isKind('Service', service) && service.spec?.selector) || {};
   return Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, labelsOf(object));
 }

@@ -3,15 +3,15 @@ import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
-import { isNew } from './on-time.js';
+import { isRecentlyCreated } from './on-time.js';
 import { diagnosePods } from './pod.js';
 import { blameAdmissionError } from './refusal.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,
   podCountsOf,
-  isComplete,
-  isObserved,
+  isRolloutComplete,
+  isGenerationObserved,
   isRollingOut,
   type Workload,
 } from './workload-state.js';
@@ -19,7 +19,7 @@ import {
 /** Evictions within this time explain why a workload lacks pods. */
 const evictionWindowMs = 300_000;
 
-const ownedBy = (owners: readonly KubeObject[]) => (object: KubeObject) =>
+const isOwnedBy = (owners: readonly KubeObject[]) => (object: KubeObject) =>
   owners.some(({ metadata }) => metadata.uid === controllerOf(object)?.uid);
 
 /** Checks whether a Deployment, Job or other workload is healthy, and traces a problem to its cause. */
@@ -41,20 +41,20 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   });
   const replicaSetFinding = await diagnoseRejectedReplicaSet(evidence, workload);
   if (replicaSetFinding !== undefined) return replicaSetFinding;
-  if (!isObserved(workload))
+  if (!isGenerationObserved(workload))
     return controllerWaitFinding('has a change that the controller-manager has not observed yet');
   if (wanted === 0) return offFinding('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const readyText = `has ${ready} of ${wanted} pods ready`;
-  if (isComplete(workload) && !isJob) return createFinding('works', ref, readyText);
+  if (isRolloutComplete(workload) && !isJob) return createFinding('works', ref, readyText);
   const podOwners =
     ref.kind === 'Deployment'
-      ? (await evidence.list('ReplicaSet', ref.namespace)).filter(ownedBy([workload]))
+      ? (await evidence.list('ReplicaSet', ref.namespace)).filter(isOwnedBy([workload]))
       : [workload];
-  const owned = (await evidence.list('Pod', ref.namespace)).filter(ownedBy(podOwners));
+  const ownedPods = (await evidence.list('Pod', ref.namespace)).filter(isOwnedBy(podOwners));
   // Except for Jobs, ignore failed pods: they remain in the API after their controller has replaced them.
-  const pods = owned.filter(({ status }) => isJob || status?.phase !== 'Failed');
+  const pods = ownedPods.filter(({ status }) => isJob || status?.phase !== 'Failed');
   const rejection = await diagnoseRejectedPods(evidence, podOwners, pods);
-  if (isComplete(workload))
+  if (isRolloutComplete(workload))
     return rejection
       ? prependSymptom(ref, 'is running fewer pods than its parallelism allows', rejection)
       : createFinding('works', ref, 'is running');
@@ -66,7 +66,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const cause =
     directCause?.state === 'broken' || ready >= wanted
       ? directCause
-      : ((await diagnoseEvictions(evidence, owned)) ?? directCause);
+      : ((await diagnoseEvictions(evidence, ownedPods)) ?? directCause);
   if (cause === undefined && workload.spec?.paused === true) return offFinding('is paused', /^spec.paused/);
   const strategyFinding = cause === undefined ? diagnoseStrategy(workload) : undefined;
   if (strategyFinding !== undefined) return strategyFinding;
@@ -77,7 +77,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     cause === undefined
       ? controllerWaitFinding(
           text,
-          ready >= wanted || [workload, ...pods].some((candidate) => isNew(candidate, evidence.nowMs)),
+          ready >= wanted || [workload, ...pods].some((candidate) => isRecentlyCreated(candidate, evidence.nowMs)),
         )
       : withStuckPodAdvice(prependSymptom(ref, text, cause), workload, pods);
   if (
@@ -85,7 +85,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
   )
     return { ...diagnosis, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };
-  return isMakingRoom(diagnosis, pods, evidence.nowMs) ? markExpected({ ...diagnosis, state: 'waiting' }) : diagnosis;
+  return awaitsTerminatingPods(diagnosis, pods, evidence.nowMs) ? markExpected({ ...diagnosis, state: 'waiting' }) : diagnosis;
 }
 
 async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
@@ -119,9 +119,9 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
       pod.status?.reason === 'Evicted' &&
       evidence.nowMs - timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionWindowMs,
   );
-  const newestMs = Math.max(...evictedPods.map(({ metadata }) => timeOf(metadata.creationTimestamp)));
+  const lastCreatedAtMs = Math.max(...evictedPods.map(({ metadata }) => timeOf(metadata.creationTimestamp)));
   const isRepeated = evictedPods.some(
-    (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= newestMs,
+    (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= lastCreatedAtMs,
   );
   const diagnosis = await diagnosePods(evidence, evictedPods);
   return diagnosis && (isRepeated && evictedPods.length > 1 ? diagnosis : { ...diagnosis, state: 'waiting' });
@@ -131,11 +131,11 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
  * Whether new pods lack resources while old pods are still terminating. That can happen even in a healthy
  * rollout.
  */
-function isMakingRoom({ links }: Finding, pods: readonly Pod[], nowMs: number): boolean {
-  const lacksRoom = /exceeded quota|Insufficient|Too many|free ports|anti-affinity/.test(
+function awaitsTerminatingPods({ links }: Finding, pods: readonly Pod[], nowMs: number): boolean {
+  const lacksResources = /exceeded quota|Insufficient|Too many|free ports|anti-affinity/.test(
     links.at(-1)?.text ?? '',
   );
-  return lacksRoom && pods.some(({ metadata }) => timeOf(metadata.deletionTimestamp) > nowMs);
+  return lacksResources && pods.some(({ metadata }) => timeOf(metadata.deletionTimestamp) > nowMs);
 }
 
 export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Promise<Finding> {
@@ -145,7 +145,7 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
       createFinding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ })),
     );
   const jobs = (await evidence.list('Job', ref.namespace))
-    .filter(ownedBy([cronJob]))
+    .filter(isOwnedBy([cronJob]))
     .sort((a, b) => timeOf(b.metadata.creationTimestamp) - timeOf(a.metadata.creationTimestamp));
   const [job] = jobs;
   const { message, lastTimestamp } = (await warningOf(evidence, cronJob, /^FailedCreate$/)) ?? {};
@@ -159,13 +159,13 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   if (job === undefined)
     return createFinding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
   const cause = await diagnoseWorkload(evidence, job);
-  const isFinished = (run: Workload, type: string) => conditionOf(run, type)?.status === 'True';
-  const lastFinishedJob = jobs.find((run) => isFinished(run, 'Complete') || isFinished(run, 'Failed'));
+  const hasCondition = (run: Workload, type: string) => conditionOf(run, type)?.status === 'True';
+  const lastFinishedJob = jobs.find((run) => hasCondition(run, 'Complete') || hasCondition(run, 'Failed'));
   // With successfulJobsHistoryLimit 0, only the status remembers a later success.
   const hasSucceeded =
     timeOf(cronJob.status?.lastSuccessfulTime) >
     timeOf(lastFinishedJob && conditionOf(lastFinishedJob, 'Failed')?.lastTransitionTime);
-  if (lastFinishedJob !== undefined && isFinished(lastFinishedJob, 'Failed')) {
+  if (lastFinishedJob !== undefined && hasCondition(lastFinishedJob, 'Failed')) {
     if (!hasSucceeded)
       return prependSymptom(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, lastFinishedJob));
     if (lastFinishedJob === job) return createFinding('works', ref, 'succeeded in its last run');

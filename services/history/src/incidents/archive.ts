@@ -26,7 +26,7 @@ export interface ArchiveEntry {
   readonly finalMs?: number | undefined;
 }
 
-export const isListed = ({ summary }: ArchiveEntry): boolean => summary.isWithdrawn !== true;
+export const isNotWithdrawn = ({ summary }: ArchiveEntry): boolean => summary.isWithdrawn !== true;
 
 export const isOpen = ({ state }: IncidentSummary): boolean => state === 'ongoing' || state === 'recovered';
 
@@ -76,7 +76,7 @@ export class IncidentArchive implements Part {
 
   /** Returns the incidents that were not withdrawn, oldest first. */
   entries(): ArchiveEntry[] {
-    return this.allEntries().filter(isListed);
+    return this.allEntries().filter(isNotWithdrawn);
   }
 
   /** Returns the ID of the stored incident into which `id` was finally merged, or `id` itself. */
@@ -101,8 +101,8 @@ export class IncidentArchive implements Part {
 
   /** Whether an incident is over, and too old to be stored. */
   hasExpired({ state, lastMs }: Pick<IncidentSummary, 'state' | 'lastMs'>): boolean {
-    const oldestMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
-    return state === 'resolved' && (lastMs < oldestMs || lastMs <= this.#evictedUntilMs);
+    const cutoffMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
+    return state === 'resolved' && (lastMs < cutoffMs || lastMs <= this.#evictedUntilMs);
   }
 
   nextId(): number {
@@ -121,9 +121,9 @@ export class IncidentArchive implements Part {
   put(incident: StoredIncident, identity: Omit<ArchiveEntry, 'summary'>): void {
     const { steps: _steps, omitted: _omitted, ...summary } = incident;
     const existingEntry = this.#entries.get(incident.id);
-    const isSame =
+    const isUnchanged =
       JSON.stringify([existingEntry?.summary, existingEntry?.marks]) === JSON.stringify([summary, identity.marks]);
-    const unsaved = isSame ? existingEntry?.unsaved : incident;
+    const unsaved = isUnchanged ? existingEntry?.unsaved : incident;
     this.#entries.set(incident.id, { summary, bytes: existingEntry?.bytes ?? 0, unsaved, ...identity });
   }
 
@@ -157,14 +157,14 @@ export class IncidentArchive implements Part {
   }
 
   async tidy(): Promise<void> {
-    const oldestMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
+    const cutoffMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
     let { bytes } = this.status();
     const entriesByAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);
     const openCount = entriesByAge.filter(({ summary }) => isOpen(summary)).length;
     const previousMs = this.#evictedUntilMs;
     for (const entry of entriesByAge) {
       const isOverLimit = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
-      if (!isOverLimit && entry.summary.lastMs >= oldestMs) break;
+      if (!isOverLimit && entry.summary.lastMs >= cutoffMs) break;
       // The next update would store an open incident again, under a new ID.
       if (isOpen(entry.summary) && openCount <= incidentsMax / 2) continue;
       bytes -= entry.bytes;

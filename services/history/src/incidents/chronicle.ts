@@ -88,7 +88,7 @@ export class IncidentUpdater {
     await this.#store.append(cursor, records, body);
     const fromMs = Math.min(...records.map(({ timeMs }) => timeMs));
     if (records.some((record) => canOpenIncident(record) || indirectSymptoms.has(record.kind))) this.#markChanged(fromMs);
-    else this.noteEvidence(fromMs);
+    else this.onEvidenceStored(fromMs);
   }
 
   /** Stores a step that the history service observed itself. */
@@ -101,7 +101,7 @@ export class IncidentUpdater {
    * Call this after storing evidence that starts at `fromMs`. Evidence that arrives late schedules an update,
    * because it may change finished reports.
    */
-  noteEvidence(fromMs: number): void {
+  onEvidenceStored(fromMs: number): void {
     if (isLate(fromMs, this.#dependencies.world.clock.nowMs())) this.#markChanged(fromMs);
   }
 

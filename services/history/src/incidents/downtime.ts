@@ -32,7 +32,7 @@ export class DowntimeDetector {
   }
 
   async recordOwnExit(): Promise<void> {
-    if (this.#lastRun.isOrderly) return;
+    if (this.#lastRun.wasGraceful) return;
     const { instance } = this.#context.telemetry;
     const text = 'goes down; the components buffer their records until it is back';
     await this.#recordStep(instance, { ...this.unobservedExit(instance), text, timeMs: this.#estimateExitTimeMs() });
@@ -58,7 +58,7 @@ export class DowntimeDetector {
    */
   onJournalOpened(name: string, startedAtMs: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;
-    const { lastHeartbeatAtMs, isWithoutDown } = this.#lastRun;
+    const { lastHeartbeatAtMs, stoppedWithoutDownCommand } = this.#lastRun;
     if (startedAtMs === earlierRun || startedAtMs < (lastHeartbeatAtMs ?? 0)) {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
       if (!this.hasClusterKeptRunning) void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
@@ -67,7 +67,7 @@ export class DowntimeDetector {
       this.#pendingExits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
     if (!this.hasClusterKeptRunning && !this.#hasClusterStopped) {
       // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
-      if (!isWithoutDown || this.#pendingExits.size <= sources.list().length / 2) return;
+      if (!stoppedWithoutDownCommand || this.#pendingExits.size <= sources.list().length / 2) return;
       this.#recordClusterCrash();
     }
     for (const [instance, exit] of this.#pendingExits) void this.#recordStep(instance, exit);
@@ -76,14 +76,14 @@ export class DowntimeDetector {
 
   #recordClusterCrash(): void {
     this.#hasClusterStopped = true;
-    const { isOrderly } = this.#lastRun;
+    const { wasGraceful } = this.#lastRun;
     void this.#recordStep('the cluster', {
       kind: 'cluster.ended',
       subject: 'cluster/all',
-      text: isOrderly
+      text: wasGraceful
         ? "is stopped without 'down': by a restart of Docker or of the computer, or by 'docker compose stop'"
         : "goes down all at once, without 'down': everything was killed, or the computer lost power",
-      earliestMs: this.#estimateExitTimeMs() - (isOrderly ? detectionMs : 2 * heartbeatIntervalMs),
+      earliestMs: this.#estimateExitTimeMs() - (wasGraceful ? detectionMs : 2 * heartbeatIntervalMs),
       timeMs: this.#estimateExitTimeMs(),
       untilMs: this.#context.telemetry.journal.run,
       inferred: true,
@@ -91,7 +91,7 @@ export class DowntimeDetector {
   }
 
   #estimateExitTimeMs(): number {
-    const { lastHeartbeatAtMs = Number.POSITIVE_INFINITY, isOrderly } = this.#lastRun;
-    return Math.min(lastHeartbeatAtMs + (isOrderly ? 0 : heartbeatIntervalMs / 2), this.#context.telemetry.journal.run - 1);
+    const { lastHeartbeatAtMs = Number.POSITIVE_INFINITY, wasGraceful } = this.#lastRun;
+    return Math.min(lastHeartbeatAtMs + (wasGraceful ? 0 : heartbeatIntervalMs / 2), this.#context.telemetry.journal.run - 1);
   }
 }

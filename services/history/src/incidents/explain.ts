@@ -2,7 +2,7 @@
 // groups events into incidents, and writes a report for each.
 
 import type { Availability } from '@kubelab/history/availability';
-import { type Measurements, measure } from './availability/measure.js';
+import { type Measurements, measureAvailability } from './availability/measure.js';
 import { clipStates, spansIn, type TargetStates, toTimeline } from './availability/states.js';
 import { type Assessment, assess } from './inference/assessment.js';
 import { closingTimeMs, originOf } from './inference/episodes.js';
@@ -15,7 +15,7 @@ import { clipSpans, forever, intervalOf, mergeSpans, overlap, type Span } from '
 import { longestTimeoutMs, settlingMaxMs } from './model/tolerances.js';
 import { type Report, reportOf } from './report/incident.js';
 
-const marksMax = 20;
+const identityKeysMax = 20;
 const timelineIntervalsMax = 500;
 
 export interface ExplainedIncident {
@@ -39,15 +39,15 @@ export interface Analysis extends Pick<Incidents, 'ownerOf'> {
 
 /** Returns the incidents in the evidence, sorted by start time. */
 export function explain(evidence: Evidence): readonly ExplainedIncident[] {
-  return analyze(evidence, (measured) => measured).incidents;
+  return analyze(evidence, (rawMeasurements) => rawMeasurements).incidents;
 }
 
 /**
  * Runs the whole analysis. `addOlderMeasurements` adds the measurements of periods that the evidence no longer covers.
  */
-export function analyze(evidence: Evidence, addOlderMeasurements: (measured: Measurements) => Measurements): Analysis {
+export function analyze(evidence: Evidence, addOlderMeasurements: (rawMeasurements: Measurements) => Measurements): Analysis {
   const model = buildModel(evidence);
-  const measured = addOlderMeasurements(measure(model));
+  const measured = addOlderMeasurements(measureAvailability(model));
   const measurements = {
     ...measured,
     blindSpots: measured.blindSpots.toSorted(
@@ -61,17 +61,17 @@ export function analyze(evidence: Evidence, addOlderMeasurements: (measured: Mea
     return {
       assessment,
       incident: { ...reportOf(assessment, model), origin: originOf(graph, model), isPartial },
-      marks: marksOf(graph, evidence),
+      marks: identityKeysOf(graph, evidence),
       finalMs: finalMsOf(assessment),
     };
   });
   return { model, measurements, incidents, ownerOf: incidentGroups.ownerOf };
 }
 
-function marksOf({ links }: IncidentGraph, { records }: Evidence): string[] {
+function identityKeysOf({ links }: IncidentGraph, { records }: Evidence): string[] {
   return [...links.keys()]
     .filter(canOpenIncident)
-    .slice(0, marksMax)
+    .slice(0, identityKeysMax)
     .map(({ kind, subject, timeMs, arrival }) => `${kind} ${subject} ${records[arrival]?.timeMs ?? timeMs}`);
 }
 
@@ -80,14 +80,14 @@ function finalMsOf({ graph, state, api, services }: Assessment): number {
   const outages: Span[] = [
     ...api.writes,
     ...api.reads,
-    ...api.ofServers,
+    ...api.byServer,
     ...api.slow,
     ...services.flatMap(({ down }) => down),
   ];
-  const isConfirmed = services.every(({ isRecoveryObserved }) => isRecoveryObserved);
+  const isRecoveryConfirmed = services.every(({ isRecoveryObserved }) => isRecoveryObserved);
   return Math.max(
     closingTimeMs(graph),
-    isConfirmed ? 0 : graph.lastMs + settlingMaxMs,
+    isRecoveryConfirmed ? 0 : graph.lastMs + settlingMaxMs,
     ...outages.map(({ toMs }) => toMs + longestTimeoutMs),
   );
 }
@@ -102,7 +102,7 @@ export function availabilityIn(
   oldestMs: number,
 ): Omit<Availability, 'services'> {
   const model = buildModel(evidence);
-  const { api, gateways, services } = measure(model);
+  const { api, gateways, services } = measureAvailability(model);
   const within = (spans: readonly Span[]) =>
     mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
   const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };

@@ -32,7 +32,7 @@ export class FreshnessMeter {
   }
 
   /** `sourceStartedMs` is the time at which the source's process started. */
-  opened(source: string, sourceStartedMs: number): void {
+  onJournalOpened(source: string, sourceStartedMs: number): void {
     this.#pendingSources.delete(source);
     this.#oldestSourceStartMs = Math.min(this.#oldestSourceStartMs, sourceStartedMs);
   }

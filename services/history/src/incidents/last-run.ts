@@ -9,14 +9,14 @@ export const heartbeatIntervalMs = 1_000;
 
 /** How the previous process of history-0 exited. */
 export interface LastRun {
-  readonly isOrderly: boolean;
+  readonly wasGraceful: boolean;
   /** When the process was last known to be running. Undefined if it left no timestamp. */
   readonly lastHeartbeatAtMs: number | undefined;
   /**
    * The process was not stopped by `kubelab down`, which stops history-0 gracefully and, in Compose, removes
    * its container.
    */
-  readonly isWithoutDown: boolean;
+  readonly stoppedWithoutDownCommand: boolean;
 }
 
 /**
@@ -29,14 +29,14 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
 }> {
   const { disk, timers } = world;
   const [runningPath, stopped] = [`${folder.path}/running`, `${folder.path}/stopped`];
-  const isOrderly = !(await disk.exists(runningPath));
-  const path = isOrderly ? stopped : runningPath;
+  const wasGraceful = !(await disk.exists(runningPath));
+  const path = wasGraceful ? stopped : runningPath;
   const markerText = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
   const [heartbeatTime, container] = markerText.split(' ');
-  const now = () => String(Math.round(telemetry.tracer.nowMs()));
+  const formatNow = () => String(Math.round(telemetry.tracer.nowMs()));
   let heartbeatFile: DiskFile | undefined;
   await folder.tryWrite(async () => {
-    await disk.writeFileAtomic(runningPath, `${now()} ${compose?.container ?? ''}`);
+    await disk.writeFileAtomic(runningPath, `${formatNow()} ${compose?.container ?? ''}`);
     heartbeatFile = await disk.open(runningPath);
   });
   let writing: Promise<unknown> | undefined;
@@ -44,7 +44,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
     // An overwrite succeeds even on a full disk, and would wrongly clear the disk problem, so skip it.
     if (folder.problem !== undefined) return;
     writing ??= folder
-      .tryWrite(async () => heartbeatFile?.write(0, [Buffer.from(now())]))
+      .tryWrite(async () => heartbeatFile?.write(0, [Buffer.from(formatNow())]))
       .finally(() => {
         writing = undefined;
       });
@@ -52,16 +52,16 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   const timer = timers.setInterval(writeHeartbeat, heartbeatIntervalMs);
   return {
     lastRun: {
-      isOrderly,
+      wasGraceful,
       lastHeartbeatAtMs: Number(heartbeatTime) || undefined,
-      isWithoutDown: compose?.container === undefined ? !isOrderly : container === compose.container,
+      stoppedWithoutDownCommand: compose?.container === undefined ? !wasGraceful : container === compose.container,
     },
     stop: async () => {
       timer.cancel();
       await writing;
       await heartbeatFile?.close();
       await folder.tryWrite(() => disk.remove(runningPath));
-      await folder.tryWrite(() => disk.writeFileAtomic(stopped, `${now()} ${compose?.container ?? ''}`));
+      await folder.tryWrite(() => disk.writeFileAtomic(stopped, `${formatNow()} ${compose?.container ?? ''}`));
     },
   };
 }

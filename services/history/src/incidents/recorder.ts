@@ -9,8 +9,8 @@ import type { SegmentLog } from '../storage/segment-log.js';
 import { IncidentArchive, isOpen } from './archive.js';
 import { IncidentUpdater } from './chronicle.js';
 import { FreshnessMeter } from './freshness.js';
-import { lastIncident } from './last-incident.js';
-import { isOneOf } from './model/names.js';
+import { resolveLastIncident } from './last-incident.js';
+import { isComponentKind } from './model/names.js';
 import { intervalOf, overlap } from './model/spans.js';
 import type { EvidenceSource } from './updates/tracker.js';
 import { watchSources } from './watcher.js';
@@ -45,9 +45,9 @@ export async function recordIncidents(
     log: context.telemetry.log,
     surroundings: createEvidenceLoader(context, stepLog, otherRecorders),
   });
-  const meter = new FreshnessMeter(context, stepLog, archive);
+  const freshnessMeter = new FreshnessMeter(context, stepLog, archive);
   context.progress.onStored((lane, fromMs) => {
-    if (lane === 'connections' || lane === 'changes') updater.noteEvidence(fromMs);
+    if (lane === 'connections' || lane === 'changes') updater.onEvidenceStored(fromMs);
   });
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, stepLog.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
@@ -64,16 +64,16 @@ export async function recordIncidents(
   });
   const loadCurrentIncidents = async ({ reader }: Query) => {
     reader.requireOperator('incidents');
-    const freshness = meter.read(await updater.refresh());
+    const freshness = freshnessMeter.read(await updater.refresh());
     return { allIncidents: archive.entries().map(({ summary }) => summary), freshness };
   };
   return {
     lanes: {
       steps: {
         cursor: (source) => stepLog.cursor(source),
-        opened: (source, run) => {
-          meter.opened(source, run);
-          watcher.opened(source, run);
+        onJournalOpened: (source, run) => {
+          freshnessMeter.onJournalOpened(source, run);
+          watcher.onJournalOpened(source, run);
         },
         append: (head, body) => updater.append(head.cursor, parseLines<StepRecord>(body), body),
       },
@@ -94,7 +94,7 @@ export async function recordIncidents(
       },
       incident: async (query): Promise<Incident> => {
         const { allIncidents, freshness } = await loadCurrentIncidents(query);
-        const id = query.fields.id === 'last' ? lastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
+        const id = query.fields.id === 'last' ? resolveLastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(archive.resolve(id));
         if (incident === undefined)
           throw new WireError('notFound', [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '));
@@ -108,7 +108,7 @@ export async function recordIncidents(
               ({ reason }) => reason !== 'data-lost' || incident.isPartial,
             ),
           },
-          overlapping: overlapping(incident, allIncidents),
+          overlapping: findOverlapping(incident, allIncidents),
           gaps: await gaps.find(period, ({ lane }) => lane === 'steps'),
         };
       },
@@ -140,7 +140,7 @@ function createEvidenceLoader(
     components: sources
       .list()
       .map(({ name }) => name)
-      .filter((name) => !isOneOf(name, 'apiserver') || stepLog.cursor(name) !== undefined),
+      .filter((name) => !isComponentKind(name, 'apiserver') || stepLog.cursor(name) !== undefined),
   });
 }
 
@@ -155,7 +155,7 @@ function notFoundMessage(id: number | undefined, allIncidents: readonly Incident
   return `there is no incident ${id}${wasUsed ? ': it has expired' : ''}`;
 }
 
-function overlapping(incident: IncidentSummary, allIncidents: readonly IncidentSummary[]): Incident['overlapping'] {
+function findOverlapping(incident: IncidentSummary, allIncidents: readonly IncidentSummary[]): Incident['overlapping'] {
   const spanOf = (summary: IncidentSummary) => ({
     fromMs: summary.startMs,
     toMs: isOpen(summary) ? Number.POSITIVE_INFINITY : (summary.repairedMs ?? summary.lastMs),

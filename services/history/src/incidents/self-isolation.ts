@@ -16,8 +16,8 @@ export class SelfIsolation {
     this.#recordStep = recordStep;
   }
 
-  /** `lostMs` is the time of the first ping that got no response. */
-  begin(lostMs: number): void {
+  /** `lostAtMs` is the time of the first ping that got no response. */
+  begin(lostAtMs: number): void {
     if (this.#isRecorded) return;
     this.#isRecorded = true;
     const subject = `component/${this.#self}` as const;
@@ -26,8 +26,8 @@ export class SelfIsolation {
       subject,
       text: 'cannot reach any other component, so it is probably disconnected from the network',
       causes: [fallbackCause('failure', subject)],
-      timeMs: lostMs,
-      earliestMs: lostMs - limits.quietMs,
+      timeMs: lostAtMs,
+      earliestMs: lostAtMs - limits.quietMs,
       inferred: true,
     });
   }

@@ -18,7 +18,7 @@ const confirmDelayMs = 2_000;
  * the cluster kept running, `refusing` applies to components that refuse connections, and `running` to all
  * others. Otherwise `starting` applies.
  */
-const missingMs = { refusing: 3_000, running: 15_000, starting: 60_000 };
+const missingAfterMs = { refusing: 3_000, running: 15_000, starting: 60_000 };
 
 type ComponentStep = Extract<Step, { subject: Subject<'component'> }>;
 
@@ -37,7 +37,7 @@ interface WatcherDependencies {
 
 interface Watcher {
   /** Call this when a component's process starts streaming its journal. */
-  opened(source: string, run: number): void;
+  onJournalOpened(source: string, run: number): void;
   /** Records that history-0 stops gracefully. */
   stop(): Promise<void>;
 }
@@ -66,27 +66,27 @@ export async function watchSources(
     const watch = new SourceWatch(context, source, { record, isolation });
     watches.add(watch);
     const additionRecorded = reconfigured(source.name, 'added');
-    await waitForAbort(source.over);
+    await waitForAbort(source.stopSignal);
     watch.stop();
     watches.delete(watch);
     if (!context.stopping.aborted) await reconfigured(source.name, 'removed');
     await additionRecorded;
   });
   const initialWatches = [...watches].filter(({ name }) => !isExitKnown(name));
-  const missingChecks = Object.values(missingMs).map((afterMs) =>
+  const missingChecks = Object.values(missingAfterMs).map((afterMs) =>
     world.timers.setTimeout(() => {
-      if (!downtime.hasClusterKeptRunning && afterMs < missingMs.starting) return;
+      if (!downtime.hasClusterKeptRunning && afterMs < missingAfterMs.starting) return;
       for (const watch of initialWatches) {
         if (!watches.has(watch) || earlierRun(watch.name) === undefined || !watch.isMissing) continue;
         if (watch.isRefusing && downtime.hasClusterKeptRunning)
           watch.recordUnobservedExit(downtime.unobservedExit(watch.name));
-        else if (afterMs > missingMs.refusing) watch.recordMissing();
+        else if (afterMs > missingAfterMs.refusing) watch.recordMissing();
       }
     }, afterMs),
   );
   const runBySource = new Map<string, number>();
   return {
-    opened: (name, startedAtMs) => {
+    onJournalOpened: (name, startedAtMs) => {
       const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
       if (!runBySource.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
       if (runBySource.has(name) && runBySource.get(name) !== startedAtMs)
@@ -113,7 +113,7 @@ class SourceWatch {
   readonly #isolation: SelfIsolation;
   readonly #subject: Subject<'component'>;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
-  #lostMs = 0;
+  #lostAtMs = 0;
   #isExitRecorded = true;
   /** An exit was recorded for the process whose journal was read last. */
   #hasExited = false;
@@ -164,9 +164,9 @@ class SourceWatch {
    */
   restarted(startedMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
-    const wasStarting = this.#hasExited && this.#lostMs > startedMs;
+    const wasStarting = this.#hasExited && this.#lostAtMs > startedMs;
     if (!this.#isExitRecorded && !wasStarting)
-      this.#recordExit('goes down: its connection is lost, and it has restarted', this.#lostMs);
+      this.#recordExit('goes down: its connection is lost, and it has restarted', this.#lostAtMs);
     this.#hasExited = false;
   }
 
@@ -199,7 +199,7 @@ class SourceWatch {
     const { world, telemetry } = this.#context;
     this.#state = reason;
     // The unresponsive period begins with the ping that gets no response.
-    this.#lostMs = telemetry.tracer.nowMs() - (reason === 'silent' ? limits.silenceMaxMs : 0);
+    this.#lostAtMs = telemetry.tracer.nowMs() - (reason === 'silent' ? limits.silenceMaxMs : 0);
     this.#isExitRecorded = false;
     this.#deadMachine = undefined;
     if (reason === 'silent')
@@ -212,7 +212,7 @@ class SourceWatch {
       .list()
       .filter(({ name }) => name !== telemetry.instance && name !== this.#source.name);
     if (otherSources.length > 0 && !otherSources.some(({ client }) => client.connected)) {
-      this.#isolation.begin(this.#lostMs);
+      this.#isolation.begin(this.#lostAtMs);
       return;
     }
     this.#isUnresponsiveRecorded = true;
@@ -220,8 +220,8 @@ class SourceWatch {
       kind: 'component.silent',
       text: 'stops responding, and does not close its connections',
       causes: signalsTo(this.name),
-      timeMs: this.#lostMs,
-      earliestMs: this.#lostMs - limits.quietMs,
+      timeMs: this.#lostAtMs,
+      earliestMs: this.#lostAtMs - limits.quietMs,
       inferred: true,
     });
   }
@@ -235,11 +235,11 @@ class SourceWatch {
     this.#state = 'ended';
     if (state === 'leaving') this.#recordExit('has stopped serving', undefined);
     else if (state === 'cut')
-      this.#recordExit('goes down: its connections close, and new ones are refused', this.#lostMs);
+      this.#recordExit('goes down: its connections close, and new ones are refused', this.#lostAtMs);
     else
       this.#recordExit(
         'is down: new connections are refused',
-        this.#isUnresponsiveRecorded ? undefined : this.#lostMs,
+        this.#isUnresponsiveRecorded ? undefined : this.#lostAtMs,
       );
     this.#isUnresponsiveRecorded = false;
   }

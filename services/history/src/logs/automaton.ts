@@ -7,7 +7,7 @@ import type { Pace } from './pace.js';
 const statesMax = 512;
 /** Special table entries that are not states. */
 const unknown = 0;
-const matches = -1;
+const matchEntry = -1;
 const noMatchEntry = -2;
 /** The state at the beginning of a line. */
 const startState = 1;
@@ -55,7 +55,7 @@ export class Automaton {
       scanWithTable(this.#table, scan);
       if (scan.offset >= body.length) return scan.matchStarts;
       this.#step(scan);
-      if (pace.isDue) await pace.pause();
+      if (pace.shouldPause) await pace.pause();
     }
   }
 
@@ -78,9 +78,9 @@ export class Automaton {
       nextState = transitionFrom(restored);
       if (nextState === null) throw new Error('an empty cache has room for a state');
     }
-    const entry = nextState.isMatch ? matches : byte === newline ? noMatchEntry : this.#idOf(nextState);
+    const entry = nextState.isMatch ? matchEntry : byte === newline ? noMatchEntry : this.#idOf(nextState);
     if (byte < 0x80) this.#table[scan.state * 256 + byte] = entry;
-    else if (entry === matches) endLine(scan, true);
+    else if (entry === matchEntry) endLine(scan, true);
     else {
       scan.state = entry;
       scan.offset += width;
@@ -120,7 +120,7 @@ function scanWithTable(table: Int16Array, scan: Scan): void {
     scan.offset = offset;
     scan.state = state;
     if (entry >= unknown) return;
-    endLine(scan, entry === matches);
+    endLine(scan, entry === matchEntry);
   }
 }
 
@@ -134,16 +134,16 @@ function endLine(scan: Scan, isMatch: boolean): void {
 
 /** Decodes a character of several bytes. An invalid byte becomes U+FFFD. */
 function runeAt(body: Buffer, offset: number): { readonly rune: number; readonly width: number } {
-  const invalid = { rune: 0xfffd, width: 1 };
-  const lead = body[offset] ?? 0;
-  if (lead < 0xc2 || lead > 0xf4) return invalid;
-  const width = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-  let rune = lead & (0x7f >> width);
+  const invalidRune = { rune: 0xfffd, width: 1 };
+  const leadByte = body[offset] ?? 0;
+  if (leadByte < 0xc2 || leadByte > 0xf4) return invalidRune;
+  const width = leadByte < 0xe0 ? 2 : leadByte < 0xf0 ? 3 : 4;
+  let rune = leadByte & (0x7f >> width);
   for (let index = 1; index < width; index++) {
     const byte = body[offset + index] ?? 0;
-    if ((byte & 0xc0) !== 0x80) return invalid;
+    if ((byte & 0xc0) !== 0x80) return invalidRune;
     rune = (rune << 6) | (byte & 0x3f);
   }
   const isShortest = rune >= (width === 4 ? 0x10000 : width === 3 ? 0x800 : 0x80);
-  return isShortest && rune <= 0x10ffff ? { rune, width } : invalid;
+  return isShortest && rune <= 0x10ffff ? { rune, width } : invalidRune;
 }

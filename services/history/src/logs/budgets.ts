@@ -37,8 +37,8 @@ export class LogBudgets {
     });
     this.#budgetsByPod.delete(pod);
     this.#budgetsByPod.set(pod, { timeMs: Math.max(timeMs, previousBudget?.timeMs ?? 0), balances });
-    const [oldest] = this.#budgetsByPod.keys();
-    if (this.#budgetsByPod.size > podsMax && oldest !== undefined) this.#budgetsByPod.delete(oldest);
+    const [oldestPod] = this.#budgetsByPod.keys();
+    if (this.#budgetsByPod.size > podsMax && oldestPod !== undefined) this.#budgetsByPod.delete(oldestPod);
     const index = balances.findIndex((balance) => balance >= 0);
     return index < 0 ? balances.length : index;
   }

@@ -18,9 +18,9 @@ const retryMs = 5_000;
  */
 export async function collectContainerLogs(context: RecorderContext, store: LogStore, kubelet: Source) {
   const { world } = context;
-  const { over } = kubelet;
-  while (!over.aborted) {
-    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: over };
+  const { stopSignal } = kubelet;
+  while (!stopSignal.aborted) {
+    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: stopSignal };
     const stream = kubelet.client.openStream(containerLogsMethod, { head: {}, payload: noBytes }, options);
     let pauseMs = retryMs;
     try {
@@ -29,7 +29,7 @@ export async function collectContainerLogs(context: RecorderContext, store: LogS
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
     }
-    await world.timers.sleep(pauseMs, over).catch(() => waitForAbort(over));
+    await world.timers.sleep(pauseMs, stopSignal).catch(() => waitForAbort(stopSignal));
   }
 }
 

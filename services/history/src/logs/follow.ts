@@ -35,8 +35,8 @@ export async function readLinesAfter(
   const offsets = () => endOffsets.map((endOffset, index) => nextBlocks[index]?.offset ?? endOffset);
   let bytes = 0;
   for (;;) {
-    const orders = nextBlocks.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
-    const index = orders.indexOf(Math.min(...orders));
+    const arrivalOrders = nextBlocks.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
+    const index = arrivalOrders.indexOf(Math.min(...arrivalOrders));
     const earliestBlock = nextBlocks[index];
     if (earliestBlock === undefined) return { lines, offsets: offsets() };
     const hits = await scanner.findMatches(earliestBlock.block, earliestBlock.offset.line);

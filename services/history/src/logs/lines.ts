@@ -53,10 +53,10 @@ export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
   if ('component' in origin) return { timeMs, text, component: origin.component, traceId };
   const { namespace, pod, container, node } = origin;
   // "o" is stdout and "e" is stderr. Upper case marks a partial line.
-  const letter = String.fromCharCode(body[start + timeDigits] ?? 0);
-  const stream = 'eE'.includes(letter) ? 'stderr' : 'stdout';
+  const streamLetter = String.fromCharCode(body[start + timeDigits] ?? 0);
+  const stream = 'eE'.includes(streamLetter) ? 'stderr' : 'stdout';
   const line = { timeMs, text, namespace, pod, container, node, stream, traceId } as const;
-  return 'OE'.includes(letter) ? { ...line, partial: true } : line;
+  return 'OE'.includes(streamLetter) ? { ...line, partial: true } : line;
 }
 
 /** A field such as `"traceId":"ID"` or `trace_id=ID`, or a traceparent of W3C Trace Context. */

@@ -19,14 +19,14 @@ const literalPattern = /^(?:[^\\.+*?()|[\]{}^$\n\p{Cs}\uFFFD]|\\[ -/:-@[-`{-~])*
 
 export const matchAllLines: Matcher = (body, from) => {
   const lineStarts: number[] = [];
-  for (let start = from; start < body.length; start = nextLine(body, start)) lineStarts.push(start);
+  for (let start = from; start < body.length; start = nextLineStart(body, start)) lineStarts.push(start);
   return lineStarts;
 };
 
 /** Throws WireError if `grep` is not a regular expression of RE2, or too large. */
-export function matcherOf(grep: string): Matcher {
+export function compileMatcher(grep: string): Matcher {
   if (grep === '') return matchAllLines;
-  if (literalPattern.test(grep)) return literalMatcher(Buffer.from(grep.replace(/\\(.)/g, '$1')));
+  if (literalPattern.test(grep)) return createLiteralMatcher(Buffer.from(grep.replace(/\\(.)/g, '$1')));
   const size = programSize(grep);
   if (size > programSizeMax)
     throw new WireError(
@@ -42,7 +42,7 @@ export function matcherOf(grep: string): Matcher {
   }
 }
 
-function literalMatcher(literal: Buffer): Matcher {
+function createLiteralMatcher(literal: Buffer): Matcher {
   return (body, from) => {
     const lineStarts: number[] = [];
     for (let matchOffset = body.indexOf(literal, from + linePrefixBytes); matchOffset >= 0; ) {
@@ -50,7 +50,7 @@ function literalMatcher(literal: Buffer): Matcher {
       // Ignore a match inside the line's timestamp prefix.
       if (matchOffset >= start + linePrefixBytes) {
         lineStarts.push(start);
-        start = nextLine(body, matchOffset);
+        start = nextLineStart(body, matchOffset);
       }
       matchOffset = body.indexOf(literal, start + linePrefixBytes);
     }
@@ -58,6 +58,6 @@ function literalMatcher(literal: Buffer): Matcher {
   };
 }
 
-function nextLine(body: Buffer, offset: number): number {
+function nextLineStart(body: Buffer, offset: number): number {
   return body.indexOf(newline, offset) + 1 || body.length;
 }

@@ -40,7 +40,7 @@ export class NewestLines {
     return toMs >= (this.#cutoff?.[0] ?? 0) && fromMs <= (this.#beforeKey?.[0] ?? fromMs);
   }
 
-  offer({ head, body }: Block<LinesHead>, { origin, lineStarts }: BlockMatches): void {
+  add({ head, body }: Block<LinesHead>, { origin, lineStarts }: BlockMatches): void {
     const { linesMax, bytesMax } = this.#limits;
     for (const start of lineStarts.toReversed()) {
       const key: LineKey = [timeAt(body, start), head.order, start];

@@ -16,7 +16,7 @@ export class Pace {
   }
 
   /** Whether the time slice is used up or the signal has aborted. The caller must then await pause(). */
-  get isDue(): boolean {
+  get shouldPause(): boolean {
     return this.#signal.aborted || this.#world.clock.monotonicMs() >= this.#sliceEndMs;
   }
 

@@ -30,14 +30,14 @@ export class Scanner {
 
   /** Returns undefined if the block has no matching lines at or after the offset `from`. */
   async findMatches({ head, body }: Block<LinesHead>, from = 0): Promise<BlockMatches | undefined> {
-    if (this.#pace.isDue) await this.#pace.pause();
+    if (this.#pace.shouldPause) await this.#pace.pause();
     const { sinceMs, untilMs, matcher } = this.selection;
     if (head.toMs < sinceMs || head.fromMs > untilMs) return undefined;
     const firstLineStart = body.indexOf(newline) + 1;
-    const json = body.toString('utf8', 0, firstLineStart);
+    const originJson = body.toString('utf8', 0, firstLineStart);
     // Lines that the user may not read are not searched at all. Otherwise the duration of a search would
     // reveal their content.
-    const origin = this.#verdicts.has(json) ? this.#verdicts.get(json) : await this.#checkOrigin(json);
+    const origin = this.#verdicts.has(originJson) ? this.#verdicts.get(originJson) : await this.#checkOrigin(originJson);
     if (!origin) return undefined;
     let lineStarts = await matcher(body, Math.max(from, firstLineStart), this.#pace);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
@@ -45,15 +45,15 @@ export class Scanner {
     return lineStarts.length === 0 ? undefined : { origin, lineStarts };
   }
 
-  async #checkOrigin(json: string): Promise<Origin | null> {
-    const origin: Origin = JSON.parse(json);
+  async #checkOrigin(originJson: string): Promise<Origin | null> {
+    const origin: Origin = JSON.parse(originJson);
     const verdict = this.selection.selects(origin) && (await this.selection.mayRead(origin)) ? origin : null;
     if (this.#verdictsLength > verdictsLengthMax) {
       this.#verdicts.clear();
       this.#verdictsLength = 0;
     }
-    this.#verdicts.set(json, verdict);
-    this.#verdictsLength += json.length;
+    this.#verdicts.set(originJson, verdict);
+    this.#verdictsLength += originJson.length;
     return verdict;
   }
 }

@@ -45,11 +45,11 @@ export async function search(
   const selection = await selectionOf(query);
   const scanner = new Scanner(selection, new Pace(world, signal));
   const endOffsets = store.endOffsets();
-  const newest = after === undefined ? new NewestLines(limits, before) : undefined;
-  await scan(store, scanner, endOffsets, { newest, histogram });
+  const newestLines = after === undefined ? new NewestLines(limits, before) : undefined;
+  await scan(store, scanner, endOffsets, { newestLines, histogram });
   const commonFields = { histogram, gaps: await findReadableGaps(gaps, selection) };
-  if (newest !== undefined) {
-    const { lines, older } = newest.result();
+  if (newestLines !== undefined) {
+    const { lines, older } = newestLines.result();
     return { lines, older: older?.join('-'), position: formatPosition(endOffsets), ...commonFields };
   }
   const followResult = await readLinesAfter(store, scanner, after ?? endOffsets, limits);
@@ -66,9 +66,9 @@ async function scan(
   scanner: Scanner,
   endOffsets: readonly LogOffset[],
   {
-    newest,
+    newestLines,
     histogram,
-  }: { readonly newest?: NewestLines | undefined; readonly histogram?: Histogram | undefined },
+  }: { readonly newestLines?: NewestLines | undefined; readonly histogram?: Histogram | undefined },
 ): Promise<void> {
   const { selection } = scanner;
   const segments = parts.flatMap(({ sourceType, log }, index) =>
@@ -78,13 +78,13 @@ async function scan(
   );
   segments.sort((a, b) => b.segment.toMs - a.segment.toMs || b.segment.number - a.segment.number);
   for (const { log, segment, end } of segments) {
-    if (histogram === undefined && !newest?.wants(segment)) continue;
+    if (histogram === undefined && !newestLines?.wants(segment)) continue;
     for (const block of (await log.read(segment, 0, selection.maySelect)).reverse()) {
       if (segment.number === end?.segment && block.start >= end.block) continue;
-      const mayBeOnPage = newest?.wants(block.head);
+      const mayBeOnPage = newestLines?.wants(block.head);
       const hits = mayBeOnPage || histogram !== undefined ? await scanner.findMatches(block) : undefined;
       if (hits === undefined) continue;
-      if (mayBeOnPage) newest?.offer(block, hits);
+      if (mayBeOnPage) newestLines?.add(block, hits);
       if (histogram !== undefined) addToHistogram(histogram, block.body, hits.lineStarts);
     }
   }

@@ -5,7 +5,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import type { BlockFilter } from '../storage/block.js';
 import { findTraceId, kindOf, newline, type Origin, textAt } from './lines.js';
-import { matchAllLines, type Matcher, matcherOf } from './matcher.js';
+import { matchAllLines, type Matcher, compileMatcher } from './matcher.js';
 import type { LogPart } from './store.js';
 
 const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector'] as const;
@@ -57,7 +57,7 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
     sinceMs,
     untilMs,
     matcher,
-    maySelect: originFilter(pod ?? owner ?? node ?? instance ?? container ?? namespace),
+    maySelect: createOriginFilter(pod ?? owner ?? node ?? instance ?? container ?? namespace),
     selects: (origin) => {
       if ('component' in origin)
         return (
@@ -77,7 +77,7 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
   };
 }
 
-function originFilter(name: string | undefined): BlockFilter | undefined {
+function createOriginFilter(name: string | undefined): BlockFilter | undefined {
   if (name === undefined) return undefined;
   const json = JSON.stringify(name);
   return (data, bodyOffset) => data.toString('utf8', bodyOffset, data.indexOf(newline, bodyOffset)).includes(json);
@@ -102,14 +102,14 @@ function parseSelector(selector: string): Requirement[] {
 }
 
 function textMatcher(grep = '', traceId: string | undefined): Matcher {
-  const matcher = matcherOf(grep);
+  const matcher = compileMatcher(grep);
   if (traceId === undefined) return matcher;
   if (!/^[0-9a-f]{32}$/i.test(traceId))
     throw new WireError('invalidArgument', `'traceId' must be 32 hexadecimal digits`);
   const id = traceId.toLowerCase();
-  const mentions = matcherOf(`(?i)${id}`);
+  const traceIdMatcher = compileMatcher(`(?i)${id}`);
   return async (body, from, pace) => {
-    const lineStarts = (await mentions(body, from, pace)).filter(
+    const lineStarts = (await traceIdMatcher(body, from, pace)).filter(
       (start) => findTraceId(textAt(body, start)) === id,
     );
     if (lineStarts.length === 0) return lineStarts;
@@ -123,7 +123,7 @@ async function mayRead(reader: Reader, origin: Origin): Promise<boolean> {
   if ('component' in origin) return reader.isOperator;
   const { namespace, pod: name } = origin;
   for (const scope of [{}, { namespace }, { namespace, name }])
-    if (await reader.may(permissionOf(scope))) return true;
+    if (await reader.isAllowed(permissionOf(scope))) return true;
   return false;
 }
 

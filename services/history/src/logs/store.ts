@@ -52,7 +52,7 @@ export class LogStore {
   readonly #clock: Clock;
   readonly #podLogs: readonly SegmentLog<LinesHead>[];
   readonly #budgets: LogBudgets;
-  #order = 0;
+  #lastBlockOrder = 0;
   #appendListener: () => void = () => {};
 
   private constructor(clock: Clock, componentLog: SegmentLog<LinesHead>, podLogs: SegmentLog<LinesHead>[]) {
@@ -129,8 +129,8 @@ export class LogStore {
 
   async #append(log: SegmentLog<LinesHead>, head: BlockHead, body: Uint8Array): Promise<void> {
     // The number is based on the clock, so that it keeps increasing across restarts.
-    this.#order = Math.max(this.#order + 1, Math.floor(this.#clock.nowMs()) * 1000);
-    await log.append({ order: this.#order, ...head }, body);
+    this.#lastBlockOrder = Math.max(this.#lastBlockOrder + 1, Math.floor(this.#clock.nowMs()) * 1000);
+    await log.append({ order: this.#lastBlockOrder, ...head }, body);
     this.#appendListener();
   }
 }

@@ -1,5 +1,5 @@
 import type { StoredMessages } from '@kubelab/history/messages';
-import { matchesComponent, isOfKind, type MessageRecord } from '@kubelab/telemetry';
+import { matchesComponent, matchesKind, type MessageRecord } from '@kubelab/telemetry';
 import { linesOf, splitLines, type TaggedHead, TaggedLog } from '../changes/tagged-log.js';
 import type { LaneSink, Query, Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
@@ -36,8 +36,8 @@ export async function recordMessages({ world, folder }: RecorderContext): Promis
       messages: async (query): Promise<StoredMessages> => {
         query.reader.requireOperator('messages');
         const results = [
-          await latestMessages(elections, query, electionsBytesMax),
-          await latestMessages(lastMessages, query, lastMessagesBytesMax),
+          await readLatestMessages(elections, query, electionsBytesMax),
+          await readLatestMessages(lastMessages, query, lastMessagesBytesMax),
         ];
         return {
           records: results.flatMap(({ records }) => records),
@@ -58,7 +58,7 @@ function sinkOf(log: TaggedLog<MessagesHead>): LaneSink {
   };
 }
 
-async function latestMessages(
+async function readLatestMessages(
   log: TaggedLog<MessagesHead>,
   { fields, signal }: Query,
   bytesMax: number,
@@ -67,10 +67,10 @@ async function latestMessages(
   const newestFirst: MessageRecord[] = [];
   let bytes = 0;
   for await (const block of log.search({ signal })) {
-    if (!block.head.kinds.some((stored) => isOfKind(stored, kind))) continue;
+    if (!block.head.kinds.some((stored) => matchesKind(stored, kind))) continue;
     for (const line of linesOf(block).reverse()) {
       const record = parse(line);
-      if (!matchesComponent(record.from, from) || !matchesComponent(record.to, to) || !isOfKind(record.kind, kind)) continue;
+      if (!matchesComponent(record.from, from) || !matchesComponent(record.to, to) || !matchesKind(record.kind, kind)) continue;
       bytes += Buffer.byteLength(line);
       if (bytes > bytesMax) return { records: newestFirst.reverse(), isTruncated: true };
       newestFirst.push(record);

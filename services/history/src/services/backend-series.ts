@@ -39,7 +39,7 @@ export class BackendSeries {
     if (points.push(point) > pointsMax) points.shift();
   }
 
-  noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
+  updateSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
     const { name, namespace } = slice.metadata;
     const service = serviceOf(slice);
     const { slices, points } = this.#touchEntry(service);

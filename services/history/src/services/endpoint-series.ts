@@ -38,13 +38,13 @@ export class EndpointSeries {
     if (points.push(point) > pointsMax) points.shift();
   }
 
-  noteService(service: string, timeMs: number, isDeleted: boolean): void {
+  updateService(service: string, timeMs: number, isDeleted: boolean): void {
     const entry = this.#touchEntry(service);
     entry.isDeleted = isDeleted;
     if (isDeleted) this.#addPoint(service, { timeMs, ready: 0, isDeleted });
   }
 
-  noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
+  updateSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
     const service = serviceOf(slice);
     const entry = this.#touchEntry(service);
     if (isDeleted) entry.slices.delete(slice.metadata.name);

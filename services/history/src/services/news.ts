@@ -9,7 +9,7 @@ import { lookUpKind } from '../diagnosis/evidence.js';
 import { refOf } from '../diagnosis/findings.js';
 import { keepsFailing } from '../diagnosis/observed-traffic.js';
 import { backendsOf } from '../diagnosis/routes.js';
-import { is, isWorkload, workloadKinds } from '../diagnosis/workload-state.js';
+import { isKind, isWorkload, workloadKinds } from '../diagnosis/workload-state.js';
 import type { ConnectionRecord } from './connection-series.js';
 import type { EndpointRecord, EndpointSeries } from './endpoint-series.js';
 import type { ObjectUpdate } from './object-feed.js';
@@ -32,7 +32,7 @@ export const watchedKinds = [
 ].map(lookUpKind);
 
 /** The state that the handlers update. */
-export interface Measurements {
+export interface HandlerState {
   readonly endpoints: EndpointSeries;
   readonly traffic: RecentTraffic;
   readonly watch: OutageWatch;
@@ -54,23 +54,23 @@ function requestCheck(
     watch.scheduleCheck(target, timeMs);
 }
 
-export function noteObject({ endpoints, traffic, watch }: Measurements, sighting: ObjectUpdate): void {
-  const { object, timeMs, isDeleted, isListed } = sighting;
+export function handleObjectUpdate({ endpoints, traffic, watch }: HandlerState, sighting: ObjectUpdate): void {
+  const { object, timeMs, isDeleted, isFromList } = sighting;
   const hadPods = (service: string) => endpoints.historyOf(service).some(({ ready }) => ready > 0);
   const kind = workloadKinds.find((known) => known === object.kind);
   if (object.kind === 'Service') {
     const service = keyOf(object);
-    if (!isListed) watch.checkIngressesSoon(timeMs, service);
-    endpoints.noteService(service, timeMs, isDeleted);
+    if (!isFromList) watch.checkIngressesSoon(timeMs, service);
+    endpoints.updateService(service, timeMs, isDeleted);
     if (isDeleted) traffic.delete(service);
-    else if (!isListed) traffic.reset(service, timeMs);
+    else if (!isFromList) traffic.reset(service, timeMs);
     requestCheck(
       watch,
       service,
       timeMs,
-      hadPods(service) && (!isListed || endpoints.historyOf(service).at(-1)?.ready === 0),
+      hadPods(service) && (!isFromList || endpoints.historyOf(service).at(-1)?.ready === 0),
     );
-  } else if (object.kind === 'NetworkPolicy' && !isListed) {
+  } else if (object.kind === 'NetworkPolicy' && !isFromList) {
     for (const service of endpoints.services()) {
       if (traffic.get(service).failures?.denied) traffic.reset(service, timeMs);
       requestCheck(
@@ -80,18 +80,18 @@ export function noteObject({ endpoints, traffic, watch }: Measurements, sighting
         service.startsWith(`${object.metadata.namespace}/`) && hadPods(service),
       );
     }
-  } else if (is('Ingress', object)) {
+  } else if (isKind('Ingress', object)) {
     const backends = isDeleted
       ? []
       : backendsOf(object).map(({ name }) => `${object.metadata.namespace}/${name}`);
-    watch.noteIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
+    watch.updateIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
   } else if (object.kind === 'IngressClass') watch.checkIngressesSoon(timeMs);
-  else if (is('EndpointSlice', object)) endpoints.noteSlice(object, timeMs, isDeleted);
-  else if (kind !== undefined && isWorkload(object)) watch.noteWorkload(object, kind, timeMs, isDeleted);
+  else if (isKind('EndpointSlice', object)) endpoints.updateSlice(object, timeMs, isDeleted);
+  else if (kind !== undefined && isWorkload(object)) watch.updateWorkload(object, kind, timeMs, isDeleted);
 }
 
-export function noteEndpoints(
-  { endpoints, traffic, watch }: Measurements,
+export function handleEndpointChange(
+  { endpoints, traffic, watch }: HandlerState,
   { service, timeMs, ready }: EndpointRecord,
 ): void {
   const previousReadyCount = endpoints.historyOf(service).at(-2)?.ready ?? 0;
@@ -99,8 +99,8 @@ export function noteEndpoints(
   requestCheck(watch, service, timeMs, ready === 0 && previousReadyCount > 0);
 }
 
-export function noteDeniedQueries(
-  { watch }: Measurements,
+export function handleDeniedDnsQueries(
+  { watch }: HandlerState,
   failedConnections: readonly FailedConnection[],
   timeMs: number,
 ): void {
@@ -110,10 +110,10 @@ export function noteDeniedQueries(
   }
 }
 
-export function noteConnections({ traffic, watch }: Measurements, record: ConnectionRecord): void {
+export function handleConnections({ traffic, watch }: HandlerState, record: ConnectionRecord): void {
   const wasFailing = keepsFailing(traffic.get(record.service));
   traffic.add(record);
-  if (record.succeeded > 0) watch.noteSuccess(record.service, record.toMs);
+  if (record.succeeded > 0) watch.onConnectionSucceeded(record.service, record.toMs);
   if (keepsFailing(traffic.get(record.service)) === wasFailing) return;
   requestCheck(watch, record.service, record.toMs, !wasFailing);
   watch.checkIngressesSoon(record.toMs, record.service);

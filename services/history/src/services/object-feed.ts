@@ -21,7 +21,7 @@ export interface ObjectUpdate {
   readonly timeMs: number;
   readonly isDeleted: boolean;
   /** The update comes from a list request, so the actual write may be much older than `timeMs`. */
-  readonly isListed: boolean;
+  readonly isFromList: boolean;
 }
 
 interface KnownObject {
@@ -56,11 +56,11 @@ export class ObjectFeed {
 
   /** Resolves when history-0 stops. */
   async run(): Promise<void> {
-    await this.#context.sources.runForEach(async ({ name, onConnectionChange, over }) => {
+    await this.#context.sources.runForEach(async ({ name, onConnectionChange, stopSignal }) => {
       if (!name.startsWith('apiserver')) return;
-      this.#listSoon();
-      const stop = onConnectionChange((event) => event !== 'refused' && this.#listSoon());
-      await waitForAbort(over);
+      this.#scheduleList();
+      const stop = onConnectionChange((event) => event !== 'refused' && this.#scheduleList());
+      await waitForAbort(stopSignal);
       stop();
     });
     this.#timer?.cancel();
@@ -75,11 +75,11 @@ export class ObjectFeed {
       const previousVersion = knownObjects.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.
       if (previousVersion === undefined || revision > previousVersion.revision || timeMs > previousVersion.timeMs)
-        this.#note(knownObjects, revision, { object, timeMs, isDeleted: type === 'deleted', isListed: false });
+        this.#recordUpdate(knownObjects, revision, { object, timeMs, isDeleted: type === 'deleted', isFromList: false });
     }
   }
 
-  #note(knownObjects: Map<string, KnownObject>, revision: number, update: ObjectUpdate): void {
+  #recordUpdate(knownObjects: Map<string, KnownObject>, revision: number, update: ObjectUpdate): void {
     const { object, timeMs, isDeleted } = update;
     const { name, namespace = '', labels = {} } = object.metadata;
     const stub = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name, namespace, labels } };
@@ -88,7 +88,7 @@ export class ObjectFeed {
     this.#onUpdate(update);
   }
 
-  #listSoon(): void {
+  #scheduleList(): void {
     const { world, stopping, telemetry } = this.#context;
     if (stopping.aborted) return;
     this.#timer ??= world.timers.setTimeout(() => {
@@ -97,7 +97,7 @@ export class ObjectFeed {
         if (stopping.aborted) return;
         if (!(error instanceof ApiError)) throw error;
         telemetry.log.debug({ reason: error.message }, 'Services and workloads cannot be listed yet');
-        this.#listSoon();
+        this.#scheduleList();
       });
     }, listDelayMs);
   }
@@ -105,16 +105,16 @@ export class ObjectFeed {
   async #list(): Promise<void> {
     for (const [kind, knownObjects] of this.#knownByKind) {
       const { items, resourceVersion } = await this.#client.for<KubeObject>(kind).list();
-      const listFields = { timeMs: this.#context.telemetry.tracer.nowMs(), isListed: true };
+      const listFields = { timeMs: this.#context.telemetry.tracer.nowMs(), isFromList: true };
       for (const object of items) {
         const revision = Number(object.metadata.resourceVersion);
         if (revision > (knownObjects.get(keyOf(object))?.revision ?? 0))
-          this.#note(knownObjects, revision, { object, isDeleted: false, ...listFields });
+          this.#recordUpdate(knownObjects, revision, { object, isDeleted: false, ...listFields });
       }
-      const listed = new Set(items.map(keyOf));
+      const listedKeys = new Set(items.map(keyOf));
       for (const [key, { revision, stub }] of knownObjects)
-        if (!listed.has(key) && revision <= Number(resourceVersion))
-          this.#note(knownObjects, revision, { object: stub, isDeleted: true, ...listFields });
+        if (!listedKeys.has(key) && revision <= Number(resourceVersion))
+          this.#recordUpdate(knownObjects, revision, { object: stub, isDeleted: true, ...listFields });
     }
   }
 }

@@ -22,7 +22,7 @@ export interface OutageContext {
   /** When history-0 first suspected that the target is failing. */
   readonly suspectedSinceMs: number;
   /** When a Service lost its last endpoint. Undefined if it has an endpoint now, or never had any. */
-  readonly lostMs: number | undefined;
+  readonly endpointsLostAtMs: number | undefined;
   readonly traffic: Traffic;
   /** When history-0 started. `traffic` lacks earlier connections. */
   readonly trafficSinceMs?: number;
@@ -34,7 +34,7 @@ export interface OutageContext {
 }
 
 /** Returns undefined if the finding is not an incident, or not yet. Pure. */
-export function outageOf(finding: Finding, context: OutageContext): Outage | undefined {
+export function detectOutage(finding: Finding, context: OutageContext): Outage | undefined {
   if (finding.isFault || finding.state === 'works') return undefined;
   const { target } = context;
   const rule =
@@ -70,10 +70,10 @@ function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: O
  * Whether the recorded history already confirms an outage, so that a second examination is unnecessary: the
  * Service has had no endpoint for a while, and evidence points to an edit before that.
  */
-export function isEstablished({ finding }: Outage, { nowMs, lostMs }: OutageContext): boolean {
-  if (finding.state !== 'broken' || lostMs === undefined || nowMs - lostMs < establishedAfterMs) return false;
+export function isEstablished({ finding }: Outage, { nowMs, endpointsLostAtMs }: OutageContext): boolean {
+  if (finding.state !== 'broken' || endpointsLostAtMs === undefined || nowMs - endpointsLostAtMs < establishedAfterMs) return false;
   return finding.changes.some(
-    ({ type, timeMs, isCircumstantial }) => type === 'updated' && !isCircumstantial && timeMs <= lostMs,
+    ({ type, timeMs, isCircumstantial }) => type === 'updated' && !isCircumstantial && timeMs <= endpointsLostAtMs,
   );
 }
 
@@ -81,42 +81,42 @@ type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
 
 function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   const { state, symptom, links, changes } = finding;
-  const { nowMs, suspectedSinceMs, lostMs, traffic } = context;
+  const { nowMs, suspectedSinceMs, endpointsLostAtMs, traffic } = context;
   const text = links[0]?.text ?? '';
   const failingSinceMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   const lastChange = changes.at(-1);
   if (symptom !== 'noPod') {
     if (state !== 'broken') return undefined;
     // Without failed connections, report an outage only if a recent change made the Service unreachable.
-    const isClosed =
+    const isNewlyBlocked =
       lastChange !== undefined && lastChange.timeMs >= suspectedSinceMs - sameMomentMs && traffic.failures === undefined;
-    return [text, failingSinceMs ?? (isClosed ? lastChange.timeMs : undefined)];
+    return [text, failingSinceMs ?? (isNewlyBlocked ? lastChange.timeMs : undefined)];
   }
-  if (state === 'broken') return [text, lostMs ?? failingSinceMs];
-  if (state === 'doubtful') return [text, lostMs === undefined ? failingSinceMs : undefined];
+  if (state === 'broken') return [text, endpointsLostAtMs ?? failingSinceMs];
+  if (state === 'doubtful') return [text, endpointsLostAtMs === undefined ? failingSinceMs : undefined];
   if (state === 'waiting') {
-    const isOverdue = nowMs - Math.max(suspectedSinceMs, lostMs ?? 0) > waitTimeoutMs;
-    return isOverdue || failsClients(finding, context) ? [text, lostMs] : undefined;
+    const isOverdue = nowMs - Math.max(suspectedSinceMs, endpointsLostAtMs ?? 0) > waitTimeoutMs;
+    return isOverdue || failsClients(finding, context) ? [text, endpointsLostAtMs] : undefined;
   }
   // Scaling to zero is an outage only if the Service has clients. A recent success also shows that, because
   // refused connections are not always counted.
-  const hadClients = failingSinceMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
+  const hadClients = failingSinceMs !== undefined || (traffic.succeededMs ?? 0) > (endpointsLostAtMs ?? nowMs) - sameMomentMs;
   const isDeletion = lastChange?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
-  return hadClients && !isDeletion ? [text, lostMs] : undefined;
+  return hadClients && !isDeletion ? [text, endpointsLostAtMs] : undefined;
 }
 
 /** Whether a Service that was serving fails its clients while it waits for pods. */
 function failsClients(
   { isExpected }: Finding,
-  { nowMs, lostMs, traffic, followsFault }: OutageContext,
+  { nowMs, endpointsLostAtMs, traffic, followsFault }: OutageContext,
 ): boolean {
   const { succeededMs, failures } = traffic;
-  if (followsFault || lostMs === undefined || succeededMs === undefined) return false;
+  if (followsFault || endpointsLostAtMs === undefined || succeededMs === undefined) return false;
   // Connections that the kernel refuses for a Service without endpoints are not counted, so traffic just
   // before the loss also indicates clients.
-  if (succeededMs <= lostMs - (failures === undefined ? sameMomentMs : staleMs)) return false;
+  if (succeededMs <= endpointsLostAtMs - (failures === undefined ? sameMomentMs : staleMs)) return false;
   // Terminating pods serve until they exit.
-  return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(lostMs, succeededMs) > replacementMs;
+  return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(endpointsLostAtMs, succeededMs) > replacementMs;
 }
 
 /**

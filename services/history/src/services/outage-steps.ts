@@ -2,14 +2,14 @@
 // timeline.
 
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
-import type { Finding, Link, ObjectChange, Ref } from '../diagnosis/contract.js';
+import type { Finding, CauseLink, ObjectChange, Ref } from '../diagnosis/contract.js';
 import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from '../diagnosis/words.js';
 
 export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
 }
 
-const sentence = (link: Link) => `${nameOf(link)} ${link.text}`;
+const sentence = (link: CauseLink) => `${nameOf(link)} ${link.text}`;
 const toCause = ({ kind, subject }: Step, isInferred = false): StepCause => ({
   kind,
   subject,

@@ -1,19 +1,19 @@
 import { ApiError } from '@kubelab/api';
 import type { Timer } from '@kubelab/world';
 import type { Evidence, Finding, Ref, Traffic } from '../diagnosis/contract.js';
-import { diagnose, lastChange, type Target } from '../diagnosis/diagnose.js';
+import { diagnose, findLastChange, type Target } from '../diagnosis/diagnose.js';
 import { conditionOf, get, refOf } from '../diagnosis/findings.js';
 import { acceptsConnections, staleMs } from '../diagnosis/observed-traffic.js';
 import {
   controllerOf,
   podCountsOf,
-  isComplete,
+  isRolloutComplete,
   isRollingOut,
   type Workload,
 } from '../diagnosis/workload-state.js';
 import type { RecorderContext } from '../recorder.js';
 import type { EndpointSeries } from './endpoint-series.js';
-import { isEstablished, outageOf } from './outage-rules.js';
+import { isEstablished, detectOutage } from './outage-rules.js';
 import { createOutageSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep } from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
@@ -40,7 +40,7 @@ const roundMax = 50;
 const backoffFactor = 3;
 const backoffMsMax = 10_000;
 /** If an examination is this late, the next one may come only after the outage has ended. */
-const lateMs = 5_000;
+const lateAfterMs = 5_000;
 /** chaos-0 gives the namespaces of an exercise this label. */
 const exerciseLabel = 'kubelab.dev/exercise';
 
@@ -69,7 +69,7 @@ interface SuspectedTarget {
   /** When the target was first suspected. */
   readonly suspectedSinceMs: number;
   /** When the target last changed. */
-  newsMs: number;
+  changedAtMs: number;
   dueAtMs: number;
   told?: ReportedOutage | undefined;
   /** The incident already says that its recovery is not confirmed. */
@@ -78,7 +78,7 @@ interface SuspectedTarget {
   lastFaultAtMs?: number;
   /** The last verdict, and since when it holds. */
   verdict?: { readonly text: string; readonly sinceMs: number } | undefined;
-  rollout?: { readonly generation: number; readonly progress: number; readonly isOn: boolean };
+  rollout?: { readonly generation: number; readonly progress: number; readonly isInProgress: boolean };
 }
 
 interface Dependencies extends Pick<RecorderContext, 'world' | 'telemetry' | 'stopping'> {
@@ -121,10 +121,10 @@ export class OutageWatch {
     const suspect = this.#suspects.get(subjectOf(target)) ?? {
       target,
       suspectedSinceMs: timeMs,
-      newsMs: timeMs,
+      changedAtMs: timeMs,
       dueAtMs,
     };
-    suspect.newsMs = Math.max(suspect.newsMs, timeMs);
+    suspect.changedAtMs = Math.max(suspect.changedAtMs, timeMs);
     suspect.dueAtMs = Math.min(suspect.dueAtMs, dueAtMs);
     if (this.#suspects.size < suspectsMax) this.#suspects.set(subjectOf(target), suspect);
     this.#schedule(tickMs);
@@ -136,7 +136,7 @@ export class OutageWatch {
   }
 
   /** `backends` are `NAMESPACE/NAME` of its Services. A deleted Ingress has none. */
-  noteIngress(target: Target, backends: readonly string[], timeMs: number): void {
+  updateIngress(target: Target, backends: readonly string[], timeMs: number): void {
     this.#ingresses.delete(subjectOf(target));
     if (backends.length > 0 && this.#ingresses.size < suspectsMax)
       this.#ingresses.set(subjectOf(target), { target, backends });
@@ -150,7 +150,7 @@ export class OutageWatch {
     }
   }
 
-  noteSuccess(service: string, timeMs: number): void {
+  onConnectionSucceeded(service: string, timeMs: number): void {
     for (const suspect of this.#awaitingSuccess) {
       if (!this.#servicesOf(suspect.target).includes(service)) continue;
       this.#awaitingSuccess.delete(suspect);
@@ -189,27 +189,27 @@ export class OutageWatch {
     return true;
   }
 
-  noteWorkload(workload: Workload, kind: Target['kind'], timeMs: number, isDeleted: boolean): void {
+  updateWorkload(workload: Workload, kind: Target['kind'], timeMs: number, isDeleted: boolean): void {
     if (controllerOf(workload)?.kind === 'Deployment') return;
     const target = { ...refOf(workload), kind };
     const { ready, updated } = podCountsOf(workload);
     const { generation = 0 } = workload.metadata;
     const knownSuspect = this.#suspects.get(subjectOf(target));
-    const isNew = knownSuspect?.rollout?.generation !== generation;
+    const isNewGeneration = knownSuspect?.rollout?.generation !== generation;
     // The Services of the workload may now fail for a different reason, so recheck the namespace's suspected
     // Services.
-    if (isNew || isDeleted)
+    if (isNewGeneration || isDeleted)
       for (const other of this.#suspects.values())
         if (other.target.kind === 'Service' && other.target.namespace === target.namespace)
           this.scheduleCheck(other.target, timeMs);
     const isFinished = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
-    const isFine = isDeleted || isFinished || isComplete(workload);
-    if (knownSuspect?.told === undefined && (isFine || isNew)) this.#suspects.delete(subjectOf(target));
-    if (knownSuspect?.told === undefined && isFine) return;
+    const isHealthy = isDeleted || isFinished || isRolloutComplete(workload);
+    if (knownSuspect?.told === undefined && (isHealthy || isNewGeneration)) this.#suspects.delete(subjectOf(target));
+    if (knownSuspect?.told === undefined && isHealthy) return;
     const suspect = this.scheduleCheck(target, timeMs);
-    const bestProgress = isNew ? -1 : (suspect.rollout?.progress ?? -1);
-    suspect.rollout = { generation, progress: Math.max(bestProgress, ready + updated), isOn: isRollingOut(workload) };
-    if (ready + updated <= bestProgress || isFine) return;
+    const bestProgress = isNewGeneration ? -1 : (suspect.rollout?.progress ?? -1);
+    suspect.rollout = { generation, progress: Math.max(bestProgress, ready + updated), isInProgress: isRollingOut(workload) };
+    if (ready + updated <= bestProgress || isHealthy) return;
     suspect.dueAtMs = this.#nowMs() + stalledMs;
     suspect.verdict = undefined;
   }
@@ -245,8 +245,8 @@ export class OutageWatch {
     const evidence = collectEvidence();
     let hasExamined = false;
     for (const suspect of dueSuspects.slice(0, roundMax)) {
-      const isLate = nowMs - suspect.dueAtMs > lateMs;
-      suspect.dueAtMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.newsMs) / 5));
+      const isLate = nowMs - suspect.dueAtMs > lateAfterMs;
+      suspect.dueAtMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.changedAtMs) / 5));
       try {
         await this.#examine(suspect, evidence, isLate);
         hasExamined = true;
@@ -272,33 +272,33 @@ export class OutageWatch {
     const [firstFinding] = findings;
     if (firstFinding === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
     const points = this.#dependencies.endpoints.historyOf(service);
-    const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
+    const endpointsLostAtMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
     if (firstFinding.isFault) suspect.lastFaultAtMs = nowMs;
     const context = {
       target,
       nowMs,
       suspectedSinceMs,
-      lostMs,
+      endpointsLostAtMs,
       traffic,
       trafficSinceMs: this.#startedMs,
       predatesStart: (points[0]?.timeMs ?? nowMs) < this.#startedMs,
-      isRollingOut: suspect.rollout?.isOn === true,
-      followsFault: (suspect.lastFaultAtMs ?? 0) >= (lostMs ?? nowMs),
+      isRollingOut: suspect.rollout?.isInProgress === true,
+      followsFault: (suspect.lastFaultAtMs ?? 0) >= (endpointsLostAtMs ?? nowMs),
     };
     const outages = namespace?.metadata.deletionTimestamp
       ? []
-      : findings.flatMap((finding) => outageOf(finding, context) ?? []);
-    const isFine =
+      : findings.flatMap((finding) => detectOutage(finding, context) ?? []);
+    const isHealthy =
       firstFinding.state === 'works' ||
       firstFinding.state === 'off' ||
       (target.kind === 'Ingress' && findings.every(({ symptom }) => symptom !== 'noRoute')) ||
       (target.kind === 'Pod' && outages.length === 0) ||
       (firstFinding.state === 'doubtful' &&
-        lostMs === undefined &&
+        endpointsLostAtMs === undefined &&
         traffic.failures === undefined &&
         !told?.causes.includes(causeKeyOf({ finding: firstFinding })));
-    const verdict = outages.length > 0 ? outages.map(causeKeyOf).join() : isFine ? 'fine' : 'undecided';
+    const verdict = outages.length > 0 ? outages.map(causeKeyOf).join() : isHealthy ? 'fine' : 'undecided';
     if (suspect.verdict?.text !== verdict) suspect.verdict = { text: verdict, sinceMs: nowMs };
     const confirmedAtMs =
       suspect.verdict.sinceMs +
@@ -315,7 +315,7 @@ export class OutageWatch {
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
     if ((!isServing && this.#awaitsSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
     if (told !== undefined) await this.#reportRecovery(suspect, told, firstFinding, evidence);
-    if (nowMs > suspect.newsMs + trafficMs) this.#suspects.delete(subjectOf(target));
+    if (nowMs > suspect.changedAtMs + trafficMs) this.#suspects.delete(subjectOf(target));
   }
 
   async #reportOutage(suspect: SuspectedTarget, outage: Outage, evidence: Evidence): Promise<void> {
@@ -363,9 +363,9 @@ export class OutageWatch {
         : 0;
     const timeMs = Math.max(
       told.changedMs + 2,
-      servedMs > told.changedMs && !suspect.isUnconfirmed ? servedMs : suspect.newsMs,
+      servedMs > told.changedMs && !suspect.isUnconfirmed ? servedMs : suspect.changedAtMs,
     );
-    const change = await lastChange(evidence, told.objects);
+    const change = await findLastChange(evidence, told.objects);
     const repair =
       change && change.timeMs > told.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
         ? change

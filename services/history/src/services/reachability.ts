@@ -11,12 +11,12 @@ export function trackReachability({ sources, isProxyInKernel }: RecorderContext)
   readonly done: Promise<void>;
 } {
   const states = new Map<string, Reachability['components'][number]['state']>();
-  const done = sources.runForEach(async ({ name, onConnectionChange, over }) => {
+  const done = sources.runForEach(async ({ name, onConnectionChange, stopSignal }) => {
     const stop = onConnectionChange((event) => {
       if (event === 'opened') states.set(name, 'up');
       else states.set(name, event === 'refused' || event === 'leaving' ? 'down' : 'unresponsive');
     });
-    await waitForAbort(over);
+    await waitForAbort(stopSignal);
     stop();
     states.delete(name);
   });

@@ -5,7 +5,7 @@ import type { ChangeLog } from '../changes/change-log.js';
 import { findEdits } from '../changes/edits.js';
 import type { Traffic } from '../diagnosis/contract.js';
 import { gatherEvidence, type RecordedEvidence } from '../diagnosis/evidence.js';
-import { is } from '../diagnosis/workload-state.js';
+import { isKind } from '../diagnosis/workload-state.js';
 import type { Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
@@ -15,11 +15,11 @@ import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
 import { FailedConnections } from './failed-connections.js';
 import {
   watchedKinds,
-  type Measurements,
-  noteConnections,
-  noteDeniedQueries,
-  noteEndpoints,
-  noteObject,
+  type HandlerState,
+  handleConnections,
+  handleDeniedDnsQueries,
+  handleEndpointChange,
+  handleObjectUpdate,
 } from './news.js';
 import { ObjectFeed } from './object-feed.js';
 import { type OutageRecord, OutageWatch } from './outage-watch.js';
@@ -48,17 +48,17 @@ export async function recordServices(
     telemetry: { tracer },
   } = context;
   const share = Math.min(endpointsShare, endpointsBytesMax / folder.limits.bytesMax);
-  const log = await folder.openLog('endpoints', share);
+  const endpointsLog = await folder.openLog('endpoints', share);
   const store = (record: EndpointRecord | BackendRecord | OutageRecord) => {
     const head = { fromMs: record.timeMs, toMs: record.timeMs };
-    void folder.tryWrite(() => log.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
+    void folder.tryWrite(() => endpointsLog.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
   };
   const client = new Client(api);
   const backends = new BackendSeries(store);
   const traffic = new RecentTraffic();
   const endpoints = new EndpointSeries((record) => {
     store(record);
-    noteEndpoints(measurements, record);
+    handleEndpointChange(measurements, record);
   });
   const failedConnections = new FailedConnections(context);
   const reachability = trackReachability(context);
@@ -73,8 +73,8 @@ export async function recordServices(
   };
   const collectEvidence = () => gatherEvidence(client, past, tracer.nowMs());
   const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store });
-  const measurements: Measurements = { endpoints, traffic, watch };
-  for await (const { body } of log.blocks())
+  const measurements: HandlerState = { endpoints, traffic, watch };
+  for await (const { body } of endpointsLog.blocks())
     for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))
       if ('target' in record) watch.load(record);
       else if ('pods' in record) backends.load(record);
@@ -83,16 +83,16 @@ export async function recordServices(
     await folder.openLog('connections', connectionsShare),
     (record) => {
       if (record.method === undefined && record.service !== apiEndpoint)
-        noteConnections(measurements, record);
+        handleConnections(measurements, record);
       if (record.service === systemServices.dns && record.denied)
-        void failedConnections.list().then((list) => noteDeniedQueries(measurements, list, record.toMs));
+        void failedConnections.list().then((list) => handleDeniedDnsQueries(measurements, list, record.toMs));
     },
   );
   const feed = new ObjectFeed(context, client, watchedKinds, (sighting) => {
-    context.sockets.directory.note(sighting);
+    context.sockets.directory.update(sighting);
     const { object, timeMs, isDeleted } = sighting;
-    if (is('EndpointSlice', object)) backends.noteSlice(object, timeMs, isDeleted);
-    noteObject(measurements, sighting);
+    if (isKind('EndpointSlice', object)) backends.updateSlice(object, timeMs, isDeleted);
+    handleObjectUpdate(measurements, sighting);
   });
   changes.onChange((found) => feed.take(found));
   const feedDone = feed.run();
@@ -116,12 +116,12 @@ export async function recordServices(
         return traffic.get(readString(fields, 'service') ?? '');
       },
     },
-    readServiceMeasurements: async (period) => measurementsIn(period, { endpoints, backends, connections }),
+    readServiceMeasurements: async (period) => readMeasurements(period, { endpoints, backends, connections }),
     close: () => feedDone.then(() => reachability.done),
   };
 }
 
-async function measurementsIn(
+async function readMeasurements(
   period: { readonly sinceMs: number; readonly untilMs: number },
   series: { endpoints: EndpointSeries; backends: BackendSeries; connections: ConnectionSeries },
 ) {

@@ -56,8 +56,8 @@ export class RecentTraffic {
       ports: [...otherPorts, port],
       ...addRecord(entry, record, changedMs),
     });
-    const [oldest = ''] = this.#entries.keys();
-    if (this.#entries.size > servicesMax) this.#entries.delete(oldest);
+    const [oldestService = ''] = this.#entries.keys();
+    if (this.#entries.size > servicesMax) this.#entries.delete(oldestService);
   }
 
   /** Clears the failure count after a change that may have fixed the Service. */

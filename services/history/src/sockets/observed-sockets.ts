@@ -37,7 +37,7 @@ export class ObservedSockets {
     for (const { pod, addresses } of sample.pods) {
       for (const address of addresses) this.#remember(address, pod);
     }
-    for (const pod of sample.pods) this.#noteDependencies(pod, sample.timeMs);
+    for (const pod of sample.pods) this.#recordDependencies(pod, sample.timeMs);
     for (const observation of observationsOf(sample, this.directory)) {
       recordObservation(this.#telemetry.journal, observation);
     }
@@ -52,12 +52,12 @@ export class ObservedSockets {
     const sinceMs = this.#telemetry.tracer.nowMs() - socketSampleAgeMaxMs;
     return [...this.#samplesByNode.values()]
       .filter(({ timeMs }) => timeMs >= sinceMs)
-      .flatMap(({ pods, ...moment }) =>
-        pods.filter(({ pod }) => isWanted(pod)).map((pod) => this.#withNames({ ...moment, ...pod })),
+      .flatMap(({ pods, ...sampleFields }) =>
+        pods.filter(({ pod }) => isWanted(pod)).map((pod) => this.#withNames({ ...sampleFields, ...pod })),
       );
   }
 
-  #noteDependencies({ pod: clientPod, flows }: PodSockets, timeMs: number): void {
+  #recordDependencies({ pod: clientPod, flows }: PodSockets, timeMs: number): void {
     for (const flow of flows.filter(({ direction }) => direction === 'out')) {
       const targets = this.directory.targetsOf(flow);
       for (const { service, port = '' } of targets)

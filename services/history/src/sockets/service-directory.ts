@@ -2,7 +2,7 @@ import type { EndpointSlice, KubeObject, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { SocketFlow } from '@kubelab/history/sockets';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
-import { is } from '../diagnosis/workload-state.js';
+import { isKind } from '../diagnosis/workload-state.js';
 
 /** The maximum number of Services, and of EndpointSlices, that are indexed. Further objects are ignored. */
 const objectsMax = 10_000;
@@ -35,9 +35,9 @@ export class ServiceDirectory {
   /** By `ADDRESS PORT`. Cleared after a change, and rebuilt on demand. */
   #index: Map<string, ServiceTarget[]> | undefined;
 
-  note({ object, timeMs, isDeleted }: { object: KubeObject; timeMs: number; isDeleted: boolean }): void {
-    if (is('Service', object)) this.#noteService(object, isDeleted);
-    else if (is('EndpointSlice', object)) this.#noteSlice(object, timeMs, isDeleted);
+  update({ object, timeMs, isDeleted }: { object: KubeObject; timeMs: number; isDeleted: boolean }): void {
+    if (isKind('Service', object)) this.#updateService(object, isDeleted);
+    else if (isKind('EndpointSlice', object)) this.#updateSlice(object, timeMs, isDeleted);
   }
 
   targetsOf({ direction, peerAddress, port }: SocketFlow): ServiceTarget[] {
@@ -49,7 +49,7 @@ export class ServiceDirectory {
     );
   }
 
-  #noteService(service: Service, isDeleted: boolean): void {
+  #updateService(service: Service, isDeleted: boolean): void {
     const { clusterIPs: clusterIps = [], ports = [] } = service.spec ?? {};
     this.#index = undefined;
     this.#services.delete(keyOf(service));
@@ -57,7 +57,7 @@ export class ServiceDirectory {
       this.#services.set(keyOf(service), { clusterIps, ports });
   }
 
-  #noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
+  #updateSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
     const previousReadyTimes = this.#slices.get(keyOf(slice))?.readySinceByAddress;
     this.#index = undefined;
     this.#slices.delete(keyOf(slice));
@@ -76,23 +76,23 @@ export class ServiceDirectory {
   #buildIndex(): Map<string, ServiceTarget[]> {
     const index = new Map<string, ServiceTarget[]>();
     const add = (address: string, ports: Ports, target: Omit<ServiceTarget, 'port'>) => {
-      const listed: Ports = ports.length > 0 ? ports : [{}];
-      for (const { name, port = 'any', protocol = 'TCP' } of listed) {
+      const portsOrWildcard: Ports = ports.length > 0 ? ports : [{}];
+      for (const { name, port = 'any', protocol = 'TCP' } of portsOrWildcard) {
         const key = `${address} ${port}`;
         if (protocol === 'TCP') index.set(key, [...(index.get(key) ?? []), { port: name, ...target }]);
       }
     };
-    const newestMs = new Map<string, number>();
+    const newestReadyAtMs = new Map<string, number>();
     for (const { service, ports, readySinceByAddress } of this.#slices.values()) {
       const isHeadless = this.#services.get(service)?.clusterIps[0] === 'None';
       for (const [address, readySinceMs] of readySinceByAddress) {
-        newestMs.set(service, Math.max(readySinceMs, newestMs.get(service) ?? 0));
+        newestReadyAtMs.set(service, Math.max(readySinceMs, newestReadyAtMs.get(service) ?? 0));
         if (isHeadless) add(address, ports, { service, readySinceMs, isHeadless });
       }
     }
     for (const [service, { clusterIps, ports }] of this.#services) {
       for (const address of clusterIps.filter((ip) => ip !== 'None')) {
-        add(address, ports, { service, readySinceMs: newestMs.get(service), isHeadless: false });
+        add(address, ports, { service, readySinceMs: newestReadyAtMs.get(service), isHeadless: false });
       }
     }
     return index;

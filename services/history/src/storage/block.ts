@@ -33,12 +33,12 @@ export interface Block<Head extends BlockHead> {
 const prefixBytes = 12;
 
 export function encodeBlock(head: BlockHead, body: Uint8Array): Uint8Array[] {
-  const json = Buffer.from(JSON.stringify(head));
+  const headJson = Buffer.from(JSON.stringify(head));
   const prefix = Buffer.alloc(prefixBytes);
-  prefix.writeUInt32LE(json.length, 0);
+  prefix.writeUInt32LE(headJson.length, 0);
   prefix.writeUInt32LE(body.length, 4);
-  prefix.writeUInt32LE(checksum(json, body), 8);
-  return [prefix, json, body];
+  prefix.writeUInt32LE(checksum(headJson, body), 8);
+  return [prefix, headJson, body];
 }
 
 /**
@@ -66,9 +66,9 @@ export function decodeBlocks<Head extends BlockHead>(
   return blocks;
 }
 
-function checksum(json: Uint8Array, body: Uint8Array): number {
+function checksum(headJson: Uint8Array, body: Uint8Array): number {
   // zlib returns 0 for an empty buffer, whatever the previous value is.
-  return body.length === 0 ? crc32(json) : crc32(body, crc32(json));
+  return body.length === 0 ? crc32(headJson) : crc32(body, crc32(headJson));
 }
 
 /** Parses a body that has a JSON object in each line. */

@@ -61,7 +61,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   readonly #cursors = new Map<string, Cursor>();
   #openFile: DiskFile | undefined;
   #nextNumber = 1;
-  #openedMs = 0;
+  #openedAtMs = 0;
   /** Serializes changes of the folder. */
   readonly #serialize = createSerialQueue();
 
@@ -145,7 +145,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   /** Syncs the open segment to disk and removes expired segments. Call it periodically. */
   tidy(): Promise<void> {
     return this.#serialize(async () => {
-      const ageMs = this.#world.clock.nowMs() - this.#openedMs;
+      const ageMs = this.#world.clock.nowMs() - this.#openedAtMs;
       if (ageMs > segmentAgeMaxMs) await this.#seal();
       await this.#openFile?.sync();
       await this.#removeOld();
@@ -178,7 +178,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
         this.#segments.push({ number: Number(number), fromMs: Number(fromMs), toMs: Number(toMs), bytes });
       }
     }
-    this.#openedMs = Math.min(clock.nowMs(), this.#segments.at(-1)?.fromMs ?? 0);
+    this.#openedAtMs = Math.min(clock.nowMs(), this.#segments.at(-1)?.fromMs ?? 0);
   }
 
   /**
@@ -216,7 +216,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     this.#openFile = await disk.open(`${this.#directory}/${paddedNumber(segment)}.open`, { create: true });
     this.#segments.push(segment);
     this.#nextNumber += 1;
-    this.#openedMs = clock.nowMs();
+    this.#openedAtMs = clock.nowMs();
     await disk.syncDirectory(this.#directory);
     return this.#openFile;
   }

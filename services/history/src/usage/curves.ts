@@ -57,14 +57,14 @@ export async function buildUsageResponse(
   let totals = new Map<string, number>();
   await scan((key, point, entry) => {
     totals.set(key, (totals.get(key) ?? 0) + amountOf(top, entry));
-    if (totals.size > candidatesMax) totals = new Map(largest(totals, candidatesMax / 2));
+    if (totals.size > candidatesMax) totals = new Map(pickLargest(totals, candidatesMax / 2));
     if (totals.size > limit) return;
     if (!series.has(key)) series.set(key, []);
     addPoint(key, point, entry);
   });
   const isLimited = totals.size > limit;
   if (isLimited) {
-    series = new Map(largest(totals, limit).map(([key]) => [key, []]));
+    series = new Map(pickLargest(totals, limit).map(([key]) => [key, []]));
     await scan(addPoint);
   }
   const sorted = [...series].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
@@ -106,7 +106,7 @@ function amountOf(top: MetricName, { row, columns, samples }: Entry): number {
   return usageMetrics[top].merge === 'sum' ? value : value * samples;
 }
 
-function largest(totals: ReadonlyMap<string, number>, count: number): [string, number][] {
+function pickLargest(totals: ReadonlyMap<string, number>, count: number): [string, number][] {
   return [...totals].sort(([, a], [, b]) => b - a).slice(0, count);
 }
 

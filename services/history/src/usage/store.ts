@@ -8,7 +8,7 @@ import { Summary } from './summary.js';
 import { decodeTables, encodeTables, type Table, type UsageHead } from './tables.js';
 
 /** Each tier downsamples the previous tier. `share` is its fraction of the history's disk budget. */
-const layout = [
+const tierConfigs = [
   { name: 'usage', stepMs: sampleStepMs, share: 0.08 },
   { name: 'usage-1m', stepMs: 60_000, share: 0.055 },
   { name: 'usage-10m', stepMs: 600_000, share: 0.015 },
@@ -56,12 +56,12 @@ export class UsageStore implements LaneSink {
   }
 
   static async open(clock: Clock, folder: DataFolder): Promise<UsageStore> {
-    const openTier = async ({ name, stepMs, share }: (typeof layout)[number]): Promise<Tier> => ({
+    const openTier = async ({ name, stepMs, share }: (typeof tierConfigs)[number]): Promise<Tier> => ({
       stepMs,
       log: await folder.openLog(name, share),
       updatedIn: 0,
     });
-    const [samples, ...summaries] = layout;
+    const [samples, ...summaries] = tierConfigs;
     const store = new UsageStore(clock, await openTier(samples), await Promise.all(summaries.map(openTier)));
     await folder.tryWrite(() => store.#rewind());
     return store;
@@ -84,10 +84,10 @@ export class UsageStore implements LaneSink {
   /** Reads from the finest tier that reaches back to `sinceMs` and has few enough points in the period. */
   read(sinceMs: number, untilMs: number): UsageWindow {
     const stepsOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
-    const oldestOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
-    const oldestMs = Math.min(...this.#tiers.map(oldestOf));
+    const oldestTimeOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
+    const oldestMs = Math.min(...this.#tiers.map(oldestTimeOf));
     const tier = this.#tiers.reduce((chosenTier, coarserTier) =>
-      stepsOf(chosenTier) <= pointsMax && oldestOf(chosenTier) <= oldestMs ? chosenTier : coarserTier,
+      stepsOf(chosenTier) <= pointsMax && oldestTimeOf(chosenTier) <= oldestMs ? chosenTier : coarserTier,
     );
     // Rounding the start down may add a point.
     const factor = stepsOf(tier) <= pointsMax ? 1 : Math.ceil(stepsOf(tier) / (pointsMax - 1));

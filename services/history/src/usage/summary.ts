@@ -86,11 +86,11 @@ export class Summary {
     return [...this.#steps.values()].map((step) => {
       const rows = [...step.rows.values()];
       const stepsTo = (timeMs: number) => (timeMs - step.timeMs) / sampleStepMs;
-      const measured = rows.map(({ names, merged }) => ({ values: valuesOf(merged), ...names }));
+      const measurements = rows.map(({ names, merged }) => ({ values: valuesOf(merged), ...names }));
       const spans = rows.map(
         ({ merged }): Span => [stepsTo(merged.firstMs), stepsTo(merged.lastMs), merged.samples],
       );
-      return { ...sampleOf(step, measured), spans };
+      return { ...sampleOf(step, measurements), spans };
     });
   }
 }

@@ -1,6 +1,6 @@
 import { faultNames } from '@kubelab/network-policy';
 import type { World } from '@kubelab/world';
-import { networkCommand } from '../nftables/command.js';
+import { runNetworkCommand } from '../nftables/command.js';
 import { delayMark, type RelayPorts } from './fault-tables.js';
 import { relayAddress } from './packet-relay.adapter.js';
 
@@ -30,28 +30,28 @@ export class DelayDevice {
   /** Rejects with the error output of `ip` or `bridge`. remove() then undoes the finished steps. */
   async create({ device, relay }: RelayPorts): Promise<void> {
     const { name } = this;
-    const id = 1 + this.#world.random.int(2 ** 24 - 1);
+    const vxlanId = 1 + this.#world.random.int(2 ** 24 - 1);
     await this.#run(
-      `ip link add ${name} mtu ${mtu} type vxlan id ${id} dstport ${device} local 127.0.0.1 nolearning gbp`,
+      `ip link add ${name} mtu ${mtu} type vxlan id ${vxlanId} dstport ${device} local 127.0.0.1 nolearning gbp`,
     );
     await this.#run(`ip link set ${name} arp off up`);
     await this.#run(`bridge fdb append 00:00:00:00:00:00 dev ${name} dst ${relayAddress} port ${relay}`);
     for (const cidr of this.#podCidrs) {
       const table = `table ${this.#routeTable}`;
-      await this.#run(`${ipOf(cidr)} route replace ${cidr} dev ${name} ${table}`);
+      await this.#run(`${ipCommandFor(cidr)} route replace ${cidr} dev ${name} ${table}`);
       await this.#run(
-        `${ipOf(cidr)} rule add pref ${rulePriority} to ${cidr} fwmark ${delayMark}/${delayMark} ${table}`,
+        `${ipCommandFor(cidr)} rule add pref ${rulePriority} to ${cidr} fwmark ${delayMark}/${delayMark} ${table}`,
       );
     }
   }
 
   async exists(): Promise<boolean> {
-    return (await this.#indexes()).has(this.name);
+    return (await this.#readInterfaceIndexes()).has(this.name);
   }
 
   /** Removes the device, and its routes with it. */
   async remove(): Promise<void> {
-    for (const ip of this.#podCidrs.map(ipOf)) {
+    for (const ip of this.#podCidrs.map(ipCommandFor)) {
       const rules = await this.#run(`${ip} rule show table ${this.#routeTable}`);
       if (rules !== '') await this.#run(`${ip} rule del table ${this.#routeTable}`);
     }
@@ -60,11 +60,11 @@ export class DelayDevice {
 
   /** Returns the index of the interface behind each address of the node's pods. */
   async podInterfaces(): Promise<ReadonlyMap<string, number>> {
-    const indexes = await this.#indexes();
+    const indexes = await this.#readInterfaceIndexes();
     const indexByAddress = new Map<string, number>();
     for (const cidr of this.#podCidrs) {
       // `10.64.1.2 dev kl-1234abcd0102 scope link src 10.64.1.1`
-      const routes = await this.#run(`${ipOf(cidr)} -o route show root ${cidr}`);
+      const routes = await this.#run(`${ipCommandFor(cidr)} -o route show root ${cidr}`);
       for (const [, address = '', device = ''] of routes.matchAll(/^([\da-f.:]+) dev (\S+)/gm)) {
         const index = indexes.get(device);
         // Use the first route, which has the lowest metric. After a simulated power-off, an address has a
@@ -75,7 +75,7 @@ export class DelayDevice {
     return indexByAddress;
   }
 
-  async #indexes(): Promise<ReadonlyMap<string, number>> {
+  async #readInterfaceIndexes(): Promise<ReadonlyMap<string, number>> {
     // `7: kl-1234abcd0102@if2: <BROADCAST,...`
     const links = (await this.#run('ip -o link show')).matchAll(/^(\d+): ([^:@]+)/gm);
     return new Map([...links].map(([, index, name = '']) => [name, Number(index)]));
@@ -83,10 +83,10 @@ export class DelayDevice {
 
   #run(commandLine: string): Promise<string> {
     const [command = '', ...args] = commandLine.split(' ');
-    return networkCommand(this.#world, command, args);
+    return runNetworkCommand(this.#world, command, args);
   }
 }
 
-function ipOf(cidr: string): string {
+function ipCommandFor(cidr: string): string {
   return cidr.includes(':') ? 'ip -6' : 'ip -4';
 }

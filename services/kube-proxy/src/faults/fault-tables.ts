@@ -37,7 +37,7 @@ export interface FaultTableInput {
   readonly ports: RelayPorts | undefined;
   readonly podCidrs: readonly string[];
   /** The addresses of this node's pods, as far as the API knows them. */
-  readonly localPods: readonly string[];
+  readonly localPodAddresses: readonly string[];
   /** The index of the interface behind each address of a pod of this node. */
   readonly interfaces: ReadonlyMap<string, number>;
 }
@@ -52,7 +52,7 @@ export function chainNameOf({ id }: ActivePodFault): string {
  * run between DNAT and SNAT, so they see pod addresses in both directions. Pure.
  */
 export function buildFaultTable(input: FaultTableInput): NftTable {
-  const { filters, delays, senders, ports, localPods, interfaces } = input;
+  const { filters, delays, senders, ports, localPodAddresses, interfaces } = input;
   const sets = new Map<string, NftSet>();
   const chains = new Map<string, readonly string[]>();
   const hooks = new Map<string, string>();
@@ -62,23 +62,23 @@ export function buildFaultTable(input: FaultTableInput): NftTable {
     hooks.set(name, `type filter hook ${hook} priority -10; policy accept;`);
   };
   for (const { version, type } of families) {
-    const ofFamily = (addresses: Iterable<string>) =>
+    const filterByFamily = (addresses: Iterable<string>) =>
       [...addresses].filter((address) => isIP(address) === version);
     const addSet = (name: string, keys: readonly string[], keyType: string = type) =>
       sets.set(`${name}${version}`, { type: keyType, elements: new Map(keys.map((key) => [key, ''])) });
-    addSet('known', ofFamily(localPods));
-    addSet('attached', ofFamily(interfaces.keys()));
+    addSet('known', filterByFamily(localPodAddresses));
+    addSet('attached', filterByFamily(interfaces.keys()));
     addSet(
       'itself',
-      ofFamily(localPods).map((address) => `${address} . ${address}`),
+      filterByFamily(localPodAddresses).map((address) => `${address} . ${address}`),
       `${type} . ${type}`,
     );
     for (const bit of ports === undefined ? [] : slotBits) {
-      addSet(`slot${bit}v`, ofFamily([...senders].flatMap(([slot, address]) => (slot & bit ? address : []))));
+      addSet(`slot${bit}v`, filterByFamily([...senders].flatMap(([slot, address]) => (slot & bit ? address : []))));
     }
     for (const fault of [...filters, ...delays])
       for (const side of ['from', 'to'] as const)
-        addSet(`${chainNameOf(fault)}${side}`, ofFamily(fault[side].addresses));
+        addSet(`${chainNameOf(fault)}${side}`, filterByFamily(fault[side].addresses));
   }
   for (const fault of filters)
     chains.set(
@@ -122,8 +122,8 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   );
   // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
   // too.
-  const local = ['saddr', 'daddr'].map((addressField) => `${ip} ${addressField} != ${podCidr}`).join(' ');
-  return [`${local} return`, ...blockedMatches.map((match) => `${match} counter drop`), ...unknown];
+  const noLocalPodMatch = ['saddr', 'daddr'].map((addressField) => `${ip} ${addressField} != ${podCidr}`).join(' ');
+  return [`${noLocalPodMatch} return`, ...blockedMatches.map((match) => `${match} counter drop`), ...unknown];
 }
 
 /**
@@ -132,10 +132,10 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
  */
 function linkRules(fault: ActivePodFault, family: Family, podCidr: string): string[] {
   const { lossRate, reset } = fault.segment;
-  const lost = Math.ceil(lossRate * lossScale);
-  const sample = lost < lossScale ? `numgen random mod ${lossScale} < ${lost} ` : '';
+  const lossThreshold = Math.ceil(lossRate * lossScale);
+  const sample = lossThreshold < lossScale ? `numgen random mod ${lossScale} < ${lossThreshold} ` : '';
   const verdicts = [
-    ...(lost > 0 ? [`${sample}counter drop`] : []),
+    ...(lossThreshold > 0 ? [`${sample}counter drop`] : []),
     ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
   ];
   const [forward, reverse] = directionMatches(fault, family);
@@ -181,8 +181,8 @@ function relayGuard({ device, relay }: RelayPorts): string[] {
 export function buildDeliveryTable(device: string, interfaces: ReadonlyMap<string, number>): NftTable {
   const sets = new Map<string, NftSet>();
   for (const { version, type } of families) {
-    const ofFamily = [...interfaces].filter(([address]) => isIP(address) === version);
-    const elements = new Map(ofFamily.map(([address, index]) => [address, String(index)]));
+    const familyInterfaces = [...interfaces].filter(([address]) => isIP(address) === version);
+    const elements = new Map(familyInterfaces.map(([address, index]) => [address, String(index)]));
     sets.set(`pods${version}`, { type: `${type} : iface_index`, elements });
   }
   const rules = families.map(

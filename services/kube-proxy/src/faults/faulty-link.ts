@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { isLocalClient, type ProxiedConnection } from '../policy/permits.js';
 import type { SocketOwners } from '../policy/socket-owners.adapter.js';
 import type { Link, TrafficDirection } from '../proxy/link.js';
-import type { LateDatagrams } from './late-datagrams.js';
+import type { PacketDelayQueue } from './late-datagrams.js';
 import type { ActivePodFault } from './selected-pods.js';
 import type { Path, Transfer } from './shaper.js';
 
@@ -17,8 +17,8 @@ export interface LinkDependencies {
   readonly world: World;
   readonly faults: () => readonly ActivePodFault[];
   readonly isPod: (address: string) => boolean;
-  readonly owners: Pick<SocketOwners, 'podAddress'>;
-  readonly delayQueue: LateDatagrams;
+  readonly socketOwners: Pick<SocketOwners, 'podAddress'>;
+  readonly delayQueue: PacketDelayQueue;
   /** Called when the faults or their pods have changed. */
   readonly waiters: Set<() => void>;
   /** Called once for each fault that hits the connection. */
@@ -29,7 +29,7 @@ export interface LinkDependencies {
 export class FaultyLink implements Link {
   readonly #dependencies: LinkDependencies;
   readonly #connection: ProxiedConnection;
-  readonly #openedMs: number;
+  readonly #openedAtMs: number;
   readonly #countedFaults = new WeakSet<ActivePodFault>();
   #clientAddress: string | undefined;
   /** The latest result of #unknownClientWaitMs(). */
@@ -38,7 +38,7 @@ export class FaultyLink implements Link {
   constructor(dependencies: LinkDependencies, connection: ProxiedConnection) {
     this.#dependencies = dependencies;
     this.#connection = connection;
-    this.#openedMs = this.monotonicMs();
+    this.#openedAtMs = this.monotonicMs();
   }
 
   monotonicMs(): number {
@@ -52,7 +52,7 @@ export class FaultyLink implements Link {
     return faults.reduce((sum, { segment }) => sum + segment.delayMs, 0);
   }
 
-  isClear(direction: TrafficDirection): boolean {
+  isUnaffected(direction: TrafficDirection): boolean {
     return this.delayMs(direction) === 0 && this.#matchFaults(direction).length === 0;
   }
 
@@ -137,16 +137,16 @@ export class FaultyLink implements Link {
 
   /** The address of the client's pod. The search for a local client's process is slow, and is done once. */
   get #clientPodAddress(): string {
-    const { isPod, owners } = this.#dependencies;
+    const { isPod, socketOwners } = this.#dependencies;
     const { address } = this.#connection.client;
     const needsSearch = () => !isPod(address) && isLocalClient(this.#connection);
-    this.#clientAddress ??= (needsSearch() ? owners.podAddress(this.#connection) : undefined) ?? address;
+    this.#clientAddress ??= (needsSearch() ? socketOwners.podAddress(this.#connection) : undefined) ?? address;
     return this.#clientAddress;
   }
 
   /** Returns the time for which the connection still waits for its client to become known. */
   #unknownClientWaitMs(): number {
-    const remainingMs = this.#openedMs + unknownClientMs - this.monotonicMs();
+    const remainingMs = this.#openedAtMs + unknownClientMs - this.monotonicMs();
     const { host } = this.#connection.backend;
     const mayBeSelected = ({ from, to }: ActivePodFault) =>
       (from.hasStartingPod && to.addresses.has(host)) || (to.hasStartingPod && from.addresses.has(host));

@@ -17,7 +17,7 @@ interface DelayedPacket {
  * Holds the IP packets and UDP datagrams that injected network faults delay on a node, and sends each when
  * its delay has elapsed.
  */
-export class LateDatagrams {
+export class PacketDelayQueue {
   readonly #world: World;
   readonly #waitingPackets = new Set<DelayedPacket>();
   #waitingBytes = 0;
@@ -28,12 +28,12 @@ export class LateDatagrams {
 
   /** Passes a packet through each of the faults in turn, and then delivers it. */
   add(faults: readonly ActivePodFault[], transfer: Transfer, deliver: () => void): void {
-    const [fault, ...later] = faults.filter(({ holdsPackets, isHealed }) => holdsPackets && !isHealed);
+    const [fault, ...remainingFaults] = faults.filter(({ holdsPackets, isHealed }) => holdsPackets && !isHealed);
     if (fault === undefined) {
       deliver();
       return;
     }
-    const send = () => this.add(later, transfer, deliver);
+    const send = () => this.add(remainingFaults, transfer, deliver);
     const { bytes } = transfer;
     if (this.#waitingPackets.size >= waitingPacketsMax || this.#waitingBytes + bytes > waitingBytesMax) return;
     const extraMs = fault.shaper.packetMs(this.#world, transfer);

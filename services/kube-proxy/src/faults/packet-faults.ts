@@ -1,10 +1,10 @@
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { networkCommand } from '../nftables/command.js';
+import { runNetworkCommand } from '../nftables/command.js';
 import { type RemovalWatcher, TableWriter } from '../nftables/table-writer.js';
 import { DelayDevice } from './delay-device.js';
 import { chainNameOf, buildDeliveryTable, buildFaultTable, slotMask } from './fault-tables.js';
-import type { LateDatagrams } from './late-datagrams.js';
+import type { PacketDelayQueue } from './late-datagrams.js';
 import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
 import type { ActivePodFault } from './selected-pods.js';
 
@@ -12,7 +12,7 @@ export interface PacketFaultsOptions extends RemovalWatcher {
   readonly world: World;
   readonly log: Logger;
   readonly podCidrs: readonly string[];
-  readonly delayQueue: LateDatagrams;
+  readonly delayQueue: PacketDelayQueue;
 }
 
 /**
@@ -50,14 +50,14 @@ export class PacketFaults {
   }
 
   /** Makes the kernel apply exactly these faults, and updates their hit counts. Calls must not overlap. */
-  async apply(faults: readonly ActivePodFault[], localPods: readonly string[]): Promise<void> {
+  async apply(faults: readonly ActivePodFault[], localPodAddresses: readonly string[]): Promise<void> {
     const filters = faults.filter(({ filtersPackets }) => filtersPackets);
     const delays = faults.filter(({ holdsPackets }) => holdsPackets);
     this.#delayFaults = delays;
     const senders = this.#assignSlots(delays.flatMap(({ from, to }) => [...from.addresses, ...to.addresses]));
     const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareDetour();
     const { podCidrs } = this.#options;
-    const input = { filters, delays, senders, ports: this.#relay?.ports, podCidrs, localPods, interfaces };
+    const input = { filters, delays, senders, ports: this.#relay?.ports, podCidrs, localPodAddresses, interfaces };
     await this.#table.write(faults.length === 0 ? undefined : buildFaultTable(input));
     if (delays.length === 0) await this.#removeDetour();
     if (filters.length > 0) await this.#countDrops(filters);
@@ -115,7 +115,7 @@ export class PacketFaults {
 
   async #countDrops(filters: readonly ActivePodFault[]): Promise<void> {
     const args = ['--terse', 'list', 'table', 'inet', this.#device.name];
-    const chains = (await networkCommand(this.#options.world, 'nft', args)).split('\tchain ');
+    const chains = (await runNetworkCommand(this.#options.world, 'nft', args)).split('\tchain ');
     for (const fault of filters) {
       const rules = chains.find((text) => text.startsWith(chainNameOf(fault))) ?? '';
       const dropCount = [...rules.matchAll(/counter packets (\d+)/g)].reduce(

@@ -11,7 +11,7 @@ import type { ProxiedConnection } from '../policy/permits.js';
 import { SocketOwners } from '../policy/socket-owners.adapter.js';
 import type { OpenLink } from '../proxy/link.js';
 import { FaultyLink, type LinkDependencies } from './faulty-link.js';
-import { LateDatagrams } from './late-datagrams.js';
+import { PacketDelayQueue } from './late-datagrams.js';
 import { PacketFaults } from './packet-faults.js';
 import { ActivePodFault } from './selected-pods.js';
 
@@ -53,7 +53,7 @@ export interface PodFaultHandle extends FaultActivity {
  */
 export class PodFaults implements FaultList<PodNetworkFault> {
   readonly #options: PodFaultsOptions;
-  readonly #links: LinkDependencies;
+  readonly #linkDependencies: LinkDependencies;
   /** Blocking faults come first, so that the kernel sends no reset across a partition. */
   #faults: readonly ActivePodFault[] = [];
   /** The faults that set() manages. Faults from add() are managed through their handles. */
@@ -67,7 +67,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   #syncTimer: Timer | undefined;
   #resync: Timer | undefined;
   #work: Promise<void> = Promise.resolve();
-  #isQueued = false;
+  #isKernelSyncQueued = false;
   #isStopped = false;
   /** Resolves when the latest change of the faults is in effect. */
   #changeApplied: Promise<void> = Promise.resolve();
@@ -75,12 +75,12 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   constructor(options: PodFaultsOptions) {
     const { world, nodes } = options;
     this.#options = options;
-    this.#links = {
+    this.#linkDependencies = {
       world,
       faults: () => this.#faults,
       isPod: (address) => this.#podAddresses.has(address),
-      owners: new SocketOwners(world.clock),
-      delayQueue: new LateDatagrams(world),
+      socketOwners: new SocketOwners(world.clock),
+      delayQueue: new PacketDelayQueue(world),
       waiters: new Set(),
       onHit: (activeFault, connection) => this.#recordHit(activeFault, connection),
     };
@@ -91,7 +91,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   readonly openLink: OpenLink = (connection) =>
-    this.#faults.length === 0 ? undefined : new FaultyLink(this.#links, connection());
+    this.#faults.length === 0 ? undefined : new FaultyLink(this.#linkDependencies, connection());
 
   /**
    * Resolves when the fault is in effect. Rejects with FaultError. The caller must heal the fault after its
@@ -139,7 +139,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     if (this.#isStopped || added.length + healed.length === 0) return this.#changeApplied;
     for (const activeFault of healed) {
       activeFault.isHealed = true;
-      this.#links.delayQueue.release(activeFault);
+      this.#linkDependencies.delayQueue.release(activeFault);
     }
     const faults = [...this.#faults, ...added].filter(({ isHealed }) => !isHealed);
     this.#faults = faults.sort((a, b) => Number(b.isBlocking) - Number(a.isBlocking));
@@ -190,19 +190,19 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       .flatMap(addressesOf);
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
     this.#options.linksChanged?.();
-    for (const wake of [...this.#links.waiters]) wake();
-    if (!this.#isQueued) this.#work = this.#work.then(() => this.#syncKernel());
-    this.#isQueued = true;
+    for (const wake of [...this.#linkDependencies.waiters]) wake();
+    if (!this.#isKernelSyncQueued) this.#work = this.#work.then(() => this.#syncKernel());
+    this.#isKernelSyncQueued = true;
     return this.#work;
   }
 
   async #syncKernel(): Promise<void> {
-    this.#isQueued = false;
+    this.#isKernelSyncQueued = false;
     const { world, telemetry, nodes, nodeName, watch } = this.#options;
     const { log } = telemetry;
     const node = nodes.get(nodeName);
     const podCidrs = podCidrsOf(node);
-    const { delayQueue } = this.#links;
+    const { delayQueue } = this.#linkDependencies;
     if (hasPodNetworks(node) && podCidrs.length > 0)
       this.#packets ??= new PacketFaults({
         world,
@@ -210,7 +210,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
         podCidrs,
         delayQueue,
         watch,
-        lost: () => this.#scheduleSync(),
+        onRemoved: () => this.#scheduleSync(),
       });
     if (this.#packets === undefined) return;
     try {

@@ -38,7 +38,7 @@ export class Shaper {
   /** Returns a packet's extra delay, or undefined if the queue is full and the packet must be dropped. */
   packetMs(world: ClockAndRandom, transfer: Transfer): number | undefined {
     const queuedMs = (this.#freeAtMs.get(keyOf(transfer)) ?? 0) - world.clock.monotonicMs();
-    return queuedMs > queueMsMax ? undefined : this.#queueMs(world, transfer) + this.#jitterMs(world);
+    return queuedMs > queueMsMax ? undefined : this.#queueMs(world, transfer) + this.#randomJitterMs(world);
   }
 
   /**
@@ -50,7 +50,7 @@ export class Shaper {
     transfer: Transfer,
   ): { readonly queueMs: number; readonly randomMs: number } {
     const { lossRate } = this.#segment;
-    let randomMs = this.#jitterMs(world);
+    let randomMs = this.#randomJitterMs(world);
     let risk = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / segmentBytes);
     for (let losses = 0; losses < retransmitsMax && risk > 0 && world.random.next() < risk; losses += 1) {
       randomMs += retransmitMs * 2 ** losses;
@@ -59,7 +59,7 @@ export class Shaper {
     return { queueMs: this.#queueMs(world, transfer), randomMs };
   }
 
-  #jitterMs({ random }: ClockAndRandom): number {
+  #randomJitterMs({ random }: ClockAndRandom): number {
     const { jitterMs } = this.#segment;
     return jitterMs === 0 ? 0 : random.next() * jitterMs;
   }

@@ -4,7 +4,7 @@ import type { PublishedPorts } from './published-ports.js';
 /** Lists a Service's addresses on the user's machine: `80/TCP=127.0.0.1:30081, 53/UDP=none`. */
 export const publishedAnnotation = 'kubelab.dev/published';
 
-export interface Notice {
+export interface PublishStatus {
   /** Undefined if the Service has no NodePorts. */
   readonly annotation: string | undefined;
   /** For each port that is not published: the reason, and what to do. */
@@ -16,7 +16,7 @@ const labelOf = ({ port, protocol = 'TCP' }: ServicePort) => `${port}/${protocol
 /**
  * Returns the annotation value and the warnings that tell users how to reach a Service from their machine.
  */
-export function noticeOf({ spec }: Service, published: PublishedPorts): Notice {
+export function publishStatusOf({ spec }: Service, published: PublishedPorts): PublishStatus {
   const ports = (spec?.ports ?? []).filter(({ nodePort = 0 }) => nodePort !== 0);
   const addressOf = ({ protocol = 'TCP', nodePort = 0 }: ServicePort) =>
     protocol === 'TCP' ? published.addresses.get(nodePort) : undefined;

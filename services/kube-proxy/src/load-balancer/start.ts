@@ -12,23 +12,23 @@ import {
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
-import { currentValueOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
 import { SilenceMirror } from '../proxy/silence-mirror.adapter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
 import { buildBalancerListeners, type ListenersInput, targetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
-import { noticeController } from './notice-controller.js';
+import { publishedPortsController } from './notice-controller.js';
 import type { PublishedPorts } from './published-ports.js';
 
 /** Changes within this time are applied together. */
 const syncDelayMs = 20;
 
 export interface LoadBalancerConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly published: PublishedPorts;
-  readonly nodeNames: MayChange<readonly string[]>;
+  readonly nodeNames: MaybeLive<readonly string[]>;
   /** The address at which the load balancer listens for the published ports. */
   readonly host: string;
   readonly healthPorts: HealthPorts;
@@ -65,14 +65,14 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   });
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let isReady = false;
-  const listeners = listenerController(config.nodeNames, (objects) => {
+  const listenerSync = createListenerController(config.nodeNames, (objects) => {
     health.setNodes(objects.nodes);
     proxy.apply(buildBalancerListeners({ published, host, ...objects }));
     isReady = true;
   });
   const stopping = new AbortController();
   const controllerBase = { world, log, tracer, client, events };
-  const controllersDone = runControllers([listeners, noticeController(published)], controllerBase, stopping.signal);
+  const controllersDone = runControllers([listenerSync, publishedPortsController(published)], controllerBase, stopping.signal);
   return {
     address: server.address,
     role: () => 'serving',
@@ -89,8 +89,8 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
 }
 
 /** Calls `apply` with the objects that determine the listeners, whenever they change. */
-function listenerController(
-  nodeNames: MayChange<readonly string[]>,
+function createListenerController(
+  nodeNames: MaybeLive<readonly string[]>,
   apply: (objects: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,
 ): ControllerOf<ControllerDependencies & ControllerRun> {
   return {

@@ -5,7 +5,7 @@ const outputBytesMax = 4 * 2 ** 20;
 const errorLengthMax = 4_096;
 
 /** Runs `nft` or a program of iproute2, and returns its output. Rejects with its stderr if it fails. */
-export async function networkCommand(
+export async function runNetworkCommand(
   world: World,
   command: string,
   args: readonly string[],

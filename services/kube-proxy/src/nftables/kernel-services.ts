@@ -33,7 +33,7 @@ export class KernelServices {
   readonly #options: KernelServicesOptions;
   readonly #table: TableWriter;
   /** The latest input. */
-  #latest: ServiceTableInput | undefined;
+  #latestInput: ServiceTableInput | undefined;
   /** The latest input, or undefined once the kernel has it. */
   #pending: ServiceTableInput | undefined;
   #writing: Promise<void> | undefined;
@@ -49,8 +49,8 @@ export class KernelServices {
     this.#options = options;
     this.#table = new TableWriter(options.world, options.table, {
       watch: options.watch,
-      lost: () => {
-        if (this.#latest !== undefined) void this.apply(this.#latest);
+      onRemoved: () => {
+        if (this.#latestInput !== undefined) void this.apply(this.#latestInput);
       },
     });
   }
@@ -60,8 +60,8 @@ export class KernelServices {
    * failed.
    */
   apply(input: ServiceTableInput): Promise<void> {
-    this.#latest = { ...input, listeners: input.listeners.filter(isInKernel) };
-    this.#pending = this.#latest;
+    this.#latestInput = { ...input, listeners: input.listeners.filter(isInKernel) };
+    this.#pending = this.#latestInput;
     this.#writing ??= this.#writeAll().finally(() => {
       this.#writing = undefined;
     });

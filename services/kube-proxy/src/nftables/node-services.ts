@@ -76,16 +76,16 @@ export class NodeServices {
     });
     if (node !== undefined) this.#warnIfUnfiltered(node);
     const otherNodes = allNodes.filter(({ metadata }) => metadata.name !== nodeName);
-    for (const [nodeIp, kernel] of this.#tablesByNodeIp) {
+    for (const [nodeIp, kernelServices] of this.#tablesByNodeIp) {
       const isOfFamily = (address: string) => isIP(address.replace(/\/.*/, '')) === isIP(nodeIp);
       const podCidrsOf = (clusterNode: Node) => cidrsOf(clusterNode).filter(isOfFamily);
-      await kernel.apply({
+      await kernelServices.apply({
         nodeName,
         nodeIp,
         pinsHandshakes: this.#options.world.isStrict,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
         localPodCidrs: node === undefined ? [] : podCidrsOf(node),
-        neighbours: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),
+        colocatedNodes: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),
       });
     }
   }
@@ -93,9 +93,9 @@ export class NodeServices {
   /** The rules for NetworkPolicies only exist where the kubelet reports that nftables can filter its pods. */
   #warnIfUnfiltered({ status }: Node): void {
     const conditions = status?.conditions ?? [];
-    const isTrue = (type: string) =>
+    const hasCondition = (type: string) =>
       conditions.some((condition) => condition.type === type && condition.status === 'True');
-    if (this.#warned || !isTrue('Ready') || isTrue(packetFilterCondition)) return;
+    if (this.#warned || !hasCondition('Ready') || hasCondition(packetFilterCondition)) return;
     this.#warned = true;
     this.#options.telemetry.log.warn(
       { node: this.#options.nodeName },
@@ -123,7 +123,7 @@ export class NodeServices {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#tablesByNodeIp.values()].map((kernel) => kernel.stop()));
+    await Promise.all([...this.#tablesByNodeIp.values()].map((kernelServices) => kernelServices.stop()));
   }
 }
 

@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { networkCommand } from './command.js';
+import { runNetworkCommand } from './command.js';
 import { serviceTable } from './service-table.js';
 import { diffTables } from './table-change.js';
 
@@ -21,7 +21,7 @@ export function sampleServiceRules(isStrict: boolean): string {
     nodeName: 'node-1',
     nodeIp: '10.244.1.1',
     localPodCidrs: ['10.244.1.0/24'],
-    neighbours: new Map(),
+    colocatedNodes: new Map(),
     pinsHandshakes: isStrict,
   });
   return `${diffTables('ip kubelab-check', undefined, table).apply}\n`;
@@ -30,7 +30,7 @@ export function sampleServiceRules(isStrict: boolean): string {
 /** Rejects if the kernel would refuse the rules, which would break every Service. Changes no rule. */
 export async function requireKernelSupport(world: World): Promise<void> {
   try {
-    await networkCommand(world, 'nft', ['--check', '-f', '-'], sampleServiceRules(world.isStrict === true));
+    await runNetworkCommand(world, 'nft', ['--check', '-f', '-'], sampleServiceRules(world.isStrict === true));
   } catch (error) {
     const reason = messageOf(error).split('\n', 2).join(': ');
     throw new Error(`the nftables mode does not work here (${reason}); use KUBELAB_PROXY_MODE=userspace`);

@@ -15,7 +15,7 @@ export interface ServiceTableInput {
    * The other nodes whose pods are on this machine and in its network, with their pod CIDRs. Traffic from
    * those pods is handled by the tables of their nodes' kube-proxies.
    */
-  readonly neighbours: ReadonlyMap<string, readonly string[]>;
+  readonly colocatedNodes: ReadonlyMap<string, readonly string[]>;
   /** See withPinnedHandshakes(). */
   readonly pinsHandshakes?: boolean | undefined;
 }
@@ -24,13 +24,13 @@ export interface ServiceTableInput {
 const nameLengthMax = 240;
 /** The bit of a packet's mark that requests masquerading (SNAT to the node's address), as in Kubernetes. */
 const masqueradeMark = '0x4000';
-const mark = `meta mark set meta mark or ${masqueradeMark}`;
+const setMasqueradeMark = `meta mark set meta mark or ${masqueradeMark}`;
 /**
  * The options of the maps in `withPinnedHandshakes`. The timeout covers Linux's SYN retransmissions, which
  * last about 130 s. Connections beyond the size limit work, but are not pinned.
  */
 const handshakeLimits = 'flags dynamic,timeout; timeout 135s; size 65535;';
-const nodePortMap = 'inet_proto . inet_service : verdict';
+const nodePortMapType = 'inet_proto . inet_service : verdict';
 
 /** How nftables names an IP family. */
 interface Family {
@@ -151,7 +151,7 @@ export function serviceTable(input: ServiceTableInput): NftTable {
     const firewall = addFirewallChain(parts, listener);
     if (firewall !== undefined) maps.firewall.set(key, `goto ${firewall}`);
   }
-  const map = (type: string, elements: ReadonlyMap<string, string>): NftSet => ({ type, elements });
+  const createMap = (type: string, elements: ReadonlyMap<string, string>): NftSet => ({ type, elements });
   const createCidrSet = (cidrs: readonly string[]): NftSet => ({
     type: family.type,
     more: 'flags interval;',
@@ -160,12 +160,12 @@ export function serviceTable(input: ServiceTableInput): NftTable {
   const addressMapType = `${family.type} . inet_proto . inet_service : verdict`;
   const sets = new Map([
     ['own-pods', createCidrSet(input.localPodCidrs)],
-    ['other-pods', createCidrSet([...input.neighbours.values()].flat())],
-    ['service-ips', map(addressMapType, maps.services)],
-    ['service-nodeports', map(nodePortMap, maps.nodePorts)],
-    ['no-endpoint-services', map(addressMapType, maps.emptyServices)],
-    ['no-endpoint-nodeports', map(nodePortMap, maps.emptyNodePorts)],
-    ['firewall-ips', map(addressMapType, maps.firewall)],
+    ['other-pods', createCidrSet([...input.colocatedNodes.values()].flat())],
+    ['service-ips', createMap(addressMapType, maps.services)],
+    ['service-nodeports', createMap(nodePortMapType, maps.nodePorts)],
+    ['no-endpoint-services', createMap(addressMapType, maps.emptyServices)],
+    ['no-endpoint-nodeports', createMap(nodePortMapType, maps.emptyNodePorts)],
+    ['firewall-ips', createMap(addressMapType, maps.firewall)],
     ...parts.sets,
   ]);
   const table = { sets, chains: parts.chains, hooks };
@@ -258,7 +258,7 @@ function addEndpointChain(
       elements: new Map(),
     });
   const chain = addChain(parts, 'endpoint', name, [
-    ...masqueradeMatches(parts, backend).map((clientMatch) => `${clientMatch}${mark}`),
+    ...masqueradeMatches(parts, backend).map((clientMatch) => `${clientMatch}${setMasqueradeMark}`),
     ...(affinitySet === undefined ? [] : [`update @${affinitySet} { ${ip} saddr }`]),
     `meta l4proto ${protocolOf(listener)} dnat to ${version === 6 ? `[${host}]` : host}:${port}`,
   ]);
@@ -270,12 +270,12 @@ function addEndpointChain(
  * node.
  */
 function masqueradeMatches(
-  { input: { nodeName, neighbours }, family: { ip } }: TableParts,
+  { input: { nodeName, colocatedNodes }, family: { ip } }: TableParts,
   backend: Backend,
 ): string[] {
   // The empty match selects every client.
   if (backend.nodeName === undefined) return [''];
-  if (backend.nodeName === nodeName || neighbours.has(backend.nodeName))
+  if (backend.nodeName === nodeName || colocatedNodes.has(backend.nodeName))
     return [`${ip} saddr ${backend.host} `, 'fib saddr type local '];
   return [`${ip} saddr != @own-pods `];
 }

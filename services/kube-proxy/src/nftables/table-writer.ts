@@ -1,6 +1,6 @@
 import type { TableWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
-import { networkCommand } from './command.js';
+import { runNetworkCommand } from './command.js';
 import type { NftTable } from './table.js';
 import { diffTables } from './table-change.js';
 
@@ -10,7 +10,7 @@ import { diffTables } from './table-change.js';
  */
 export interface RemovalWatcher {
   readonly watch: TableWatch | undefined;
-  readonly lost: () => void;
+  readonly onRemoved: () => void;
 }
 
 /** Keeps one nftables table in the desired state. Calls must not overlap. */
@@ -49,7 +49,7 @@ export class TableWriter {
   async #remove(): Promise<void> {
     if (this.#isAbsent) return;
     this.#watcher?.watch?.unwatch(this.#table);
-    await this.#nft(`add table ${this.#table}\ndelete table ${this.#table}`);
+    await this.#runNft(`add table ${this.#table}\ndelete table ${this.#table}`);
     this.#appliedTable = undefined;
     this.#isAbsent = true;
   }
@@ -58,17 +58,17 @@ export class TableWriter {
     if (this.#wasRemoved) this.#appliedTable = undefined;
     this.#wasRemoved = false;
     const { apply, cleanUp } = diffTables(this.#table, this.#appliedTable, desiredTable);
-    if (apply !== '') await this.#nft(apply);
+    if (apply !== '') await this.#runNft(apply);
     this.#isAbsent = false;
-    if (cleanUp !== '') await this.#nft(cleanUp);
+    if (cleanUp !== '') await this.#runNft(cleanUp);
     this.#appliedTable = desiredTable;
     this.#watcher?.watch?.watch(this.#table, () => {
       this.#wasRemoved = true;
-      this.#watcher?.lost();
+      this.#watcher?.onRemoved();
     });
   }
 
-  async #nft(commands: string): Promise<void> {
-    await networkCommand(this.#world, 'nft', ['-f', '-'], `${commands}\n`);
+  async #runNft(commands: string): Promise<void> {
+    await runNetworkCommand(this.#world, 'nft', ['-f', '-'], `${commands}\n`);
   }
 }

@@ -87,7 +87,7 @@ export function buildFilterTable(input: FilterInput): FilterTable {
   if (checksOtherNodes) chains.set(nodeChain, nodeRules(family));
   const localAddresses = new Map<string, string>();
   const selfPairs = new Map<string, string>();
-  const isolated = { ingress: new Map<string, string>(), egress: new Map<string, string>() };
+  const isolatedPods = { ingress: new Map<string, string>(), egress: new Map<string, string>() };
   for (const pod of index.pods) {
     const isLocalPod = isLocal(pod);
     if (!isLocalPod && !checksOtherNodes) continue;
@@ -106,16 +106,16 @@ export function buildFilterTable(input: FilterInput): FilterTable {
       );
       const name = `c${hashOf(rules.join('\n'))}`;
       chains.set(name, [...rules, 'drop']);
-      for (const address of addresses) isolated[direction].set(address, `jump ${name}`);
+      for (const address of addresses) isolatedPods[direction].set(address, `jump ${name}`);
     }
   }
   const { type, version } = family;
-  const ofFamily = nodes.filter((address) => isIP(address) === version);
+  const nodeAddresses = nodes.filter((address) => isIP(address) === version);
   sets.set('pods', { type, elements: localAddresses });
-  sets.set('nodes', { type, elements: new Map(ofFamily.map((address) => [address, ''])) });
+  sets.set('nodes', { type, elements: new Map(nodeAddresses.map((address) => [address, ''])) });
   sets.set('itself', { type: `${type} . ${type}`, elements: selfPairs });
   for (const direction of ['ingress', 'egress'] as const)
-    sets.set(direction, { type: `${type} : verdict`, elements: isolated[direction] });
+    sets.set(direction, { type: `${type} : verdict`, elements: isolatedPods[direction] });
   return { sets, chains, hooks };
 }
 
@@ -139,7 +139,7 @@ function ruleLines(input: RuleInput): string[] {
   const ports = rule.ports === undefined ? [''] : portMatches(rule.ports, direction, index.factsOf(pod));
   const lines =
     ports.length === 0 ? [] : peerMatches(input).flatMap((peer) => ports.map((port) => peer + port));
-  if (direction === 'egress') lines.push(...listedPortMatches(input));
+  if (direction === 'egress') lines.push(...perTargetPortMatches(input));
   return lines.map((line) => `${line}return`);
 }
 
@@ -210,7 +210,7 @@ function blockMatch(
  * For egress, lists targets whose port differs from pod to pod: pods with a named port, and the built-in DNS
  * and ingress servers, whose actual ports differ from the well-known ports that policies use.
  */
-function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput): string[] {
+function perTargetPortMatches({ index, family, pod, rule, name, sets }: RuleInput): string[] {
   const { ports, peers } = rule;
   if (ports === undefined && peers === undefined) return [];
   const namedPorts = (ports ?? []).flatMap((entry) => ('name' in entry ? [entry] : []));
@@ -222,7 +222,7 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   const match = `${family.ip} daddr . meta l4proto . th dport @${setName} `;
   if (sets.has(setName)) return [match];
   const from = index.factsOf(pod).namespace;
-  const isPeer = (peerPod: Pod) => peers?.some((peer) => index.isPeer(peer, from, { pod: peerPod })) !== false;
+  const isPeer = (peerPod: Pod) => peers?.some((peer) => index.matchesPeer(peer, from, { pod: peerPod })) !== false;
   const elements = new Map<string, string>();
   const addTarget = (peerPod: Pod, protocol: string, port: number) => {
     for (const address of index.factsOf(peerPod)[family.addresses])

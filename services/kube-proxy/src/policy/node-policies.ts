@@ -49,11 +49,11 @@ export class NodePolicies {
       checksOtherNodes: proxyMode === 'nftables' && hasOwnMachine,
     });
     const localIps = hasOwnMachine ? nodeHosts(localNode).internalIps : undefined;
-    const owners = new SocketOwners(world.clock);
+    const socketOwners = new SocketOwners(world.clock);
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {
       const index = this.#policyFeed.currentIndex();
-      const verdict = index && verdictOn(index, connection(), { owners, nodeIps: nodeIps() });
+      const verdict = index && verdictOn(index, connection(), { socketOwners, nodeIps: nodeIps() });
       if (trace !== undefined) trace.policy = verdictText(verdict);
       return verdict?.allowed ?? true;
     };

@@ -23,7 +23,7 @@ export type Permits = (
 /** How to identify a client that connects from a local address of this machine instead of a pod IP. */
 export interface LocalClients {
   /** Finds the pod whose process owns the client socket. */
-  readonly owners?: Pick<SocketOwners, 'podAddress'>;
+  readonly socketOwners?: Pick<SocketOwners, 'podAddress'>;
   /**
    * This node's addresses. Set only if every local process belongs to this node, which requires pod network
    * namespaces and one node per machine.
@@ -44,7 +44,7 @@ export function isLocalClient({ client, service }: Pick<ProxiedConnection, 'clie
 export function verdictOn(
   index: PolicyIndex,
   { client, service, backend, protocol }: ProxiedConnection,
-  { owners, nodeIps }: LocalClients = {},
+  { socketOwners, nodeIps }: LocalClients = {},
 ): Verdict | undefined {
   const target = { ...index.targetAt(backend.host, backend.port), protocol };
   const from = index.partyAt(client.address);
@@ -54,7 +54,7 @@ export function verdictOn(
   // Look up the client's process only if the result can change the verdict.
   const isIsolated = 'pod' in target.to && index.selecting(target.to.pod, 'ingress').length > 0;
   if (!isIsolated && !index.isolatesEgress) return undefined;
-  const address = owners?.podAddress({ client, service, protocol });
+  const address = socketOwners?.podAddress({ client, service, protocol });
   const pod = address === undefined ? undefined : index.partyAt(address);
   return pod === undefined || 'address' in pod ? undefined : allowed(index, { from: pod, ...target });
 }

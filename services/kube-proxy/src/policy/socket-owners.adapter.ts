@@ -22,16 +22,16 @@ const searchesPerSecondMax = 50;
 /** The number of recent client processes that are checked first. */
 const recentMax = 16;
 /** Limit of links that are read at once. */
-const linksMax = 64;
+const symlinkBatchSize = 64;
 
 /** The synchronous and asynchronous way to read each type of /proc entry. */
 const readers = {
   file: {
-    now: (path: string) => readFileSync(path, 'latin1'),
-    later: (path: string) => readFile(path, 'latin1'),
+    sync: (path: string) => readFileSync(path, 'latin1'),
+    async: (path: string) => readFile(path, 'latin1'),
   },
-  folder: { now: (path: string) => readdirSync(path), later: (path: string) => readdir(path) },
-  link: { now: (path: string) => readlinkSync(path), later: (path: string) => readlink(path) },
+  folder: { sync: (path: string) => readdirSync(path), async: (path: string) => readdir(path) },
+  link: { sync: (path: string) => readlinkSync(path), async: (path: string) => readlink(path) },
 };
 
 /**
@@ -76,7 +76,7 @@ export class SocketOwners {
     let step = search.next();
     while (!step.done) {
       const [kind, ...paths] = step.value;
-      const reads = await Promise.allSettled(paths.map((path) => readers[kind].later(path)));
+      const reads = await Promise.allSettled(paths.map((path) => readers[kind].async(path)));
       step = search.next(reads.flatMap((read) => (read.status === 'fulfilled' ? read.value : [])));
     }
     return step.value;
@@ -88,7 +88,7 @@ export class SocketOwners {
     this.#currentSecond = second;
     this.#searches += 1;
     if (this.#searches > searchesPerSecondMax) return undefined;
-    const inode = yield* inodeOf(connection);
+    const inode = yield* findSocketInode(connection);
     const pid = inode === undefined ? undefined : yield* this.#ownerPidOf(`socket:[${inode}]`);
     if (pid === undefined) return undefined;
     this.#recentPids = [pid, ...this.#recentPids.filter((recentPid) => recentPid !== pid)].slice(
@@ -113,10 +113,10 @@ export class SocketOwners {
 function* findOwnerPid(pids: readonly string[], socket: string): Search {
   for (const pid of pids) {
     const descriptors = yield ['folder', `/proc/${pid}/fd`];
-    for (let offset = 0; offset < descriptors.length; offset += linksMax) {
+    for (let offset = 0; offset < descriptors.length; offset += symlinkBatchSize) {
       const targets = yield [
         'link',
-        ...descriptors.slice(offset, offset + linksMax).map((fd) => `/proc/${pid}/fd/${fd}`),
+        ...descriptors.slice(offset, offset + symlinkBatchSize).map((fd) => `/proc/${pid}/fd/${fd}`),
       ];
       if (targets.includes(socket)) return pid;
     }
@@ -132,7 +132,7 @@ const ipv4MappedPrefix = '0000000000000000FFFF0000';
  * queues, timer, retransmissions, user, timeout and inode. UDP sockets are often bound to the wildcard
  * address and not connected.
  */
-function* inodeOf({ client, service, protocol }: SocketEnds): Search {
+function* findSocketInode({ client, service, protocol }: SocketEnds): Search {
   const [from, to] = [hexOf(client), hexOf(service)];
   const portSuffix = `:${from.split(':')[1]} `;
   const linePrefixes =
@@ -166,7 +166,7 @@ function hexOf({ address, port }: SocketAddress): string {
 
 function readSync(kind: keyof typeof readers, path: string): string | string[] {
   try {
-    return readers[kind].now(path);
+    return readers[kind].sync(path);
   } catch {
     return [];
   }

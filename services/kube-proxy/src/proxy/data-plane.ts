@@ -41,7 +41,7 @@ export class DataPlane {
   readonly #neighbours: LocalNeighbours | undefined;
   readonly #counter: ConnectionCounter;
   readonly #stalls: StallCounter;
-  readonly #mirror: SilenceMirror;
+  readonly #stallPropagator: SilenceMirror;
   readonly #tcp: TcpProxy;
   readonly #udp: UdpProxy;
   readonly #healthServers: readonly HealthCheckServer[];
@@ -53,10 +53,10 @@ export class DataPlane {
     this.#neighbours = meetingAddress === undefined ? undefined : new LocalNeighbours(world, meetingAddress);
     this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
     this.#stalls = new StallCounter(world.timers, telemetry);
-    this.#mirror = new SilenceMirror(world.timers, telemetry.log);
+    this.#stallPropagator = new SilenceMirror(world.timers, telemetry.log);
     const counter = withRetryMetric(this.#counter, telemetry.metrics);
     const shared = { ...options, counter, neighbours: this.#neighbours };
-    this.#tcp = new TcpProxy({ ...shared, mirror: this.#mirror, stalled: this.#stalls.add });
+    this.#tcp = new TcpProxy({ ...shared, mirror: this.#stallPropagator, stalled: this.#stalls.add });
     this.#udp = new UdpProxy(shared);
     this.#healthServers = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
@@ -93,14 +93,14 @@ export class DataPlane {
 
   /** Applies a change of the faults to open connections immediately, including idle ones. */
   linksChanged(): void {
-    this.#mirror.sync();
+    this.#stallPropagator.sync();
   }
 
   stop(): void {
     for (const server of this.#healthServers) server.stop();
     this.#tcp.stop();
     this.#udp.stop();
-    this.#mirror.stop();
+    this.#stallPropagator.stop();
     this.#stalls.flush();
     this.#counter.flush();
     this.#neighbours?.close();

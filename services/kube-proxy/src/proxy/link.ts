@@ -10,7 +10,7 @@ export interface Link {
   /** The current delay: 0 without a fault, Infinity during a partition. */
   delayMs(way: TrafficDirection): number;
   /** Whether no fault affects this direction. */
-  isClear(way: TrafficDirection): boolean;
+  isUnaffected(way: TrafficDirection): boolean;
   /**
    * Call this once for each chunk of TCP data. The returned function gives the milliseconds that jitter, loss
    * and bandwidth limits add to the chunk's delay, excluding faults that have been healed since.

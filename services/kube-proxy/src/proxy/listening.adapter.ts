@@ -20,8 +20,8 @@ export async function requireListeningBackend({
   const table = await readFile(`/proc/net/${protocol.toLowerCase()}`, 'utf8');
   const backendAddress = procNetAddress(backend);
   const isListening = table.split('\n').some((line) => {
-    const [, local, , state] = line.trim().split(/\s+/);
-    return local === backendAddress && state === listeningStates[protocol];
+    const [, localAddress, , state] = line.trim().split(/\s+/);
+    return localAddress === backendAddress && state === listeningStates[protocol];
   });
   if (!isListening) throw Object.assign(new Error('the pod does not listen yet'), { code: 'EAGAIN' });
 }

@@ -58,7 +58,7 @@ export class LocalNeighbours implements Neighbours {
     const server = createServer((peer) => this.#addPeer(peer, () => this.#relaySignal()));
     server.maxConnections = neighboursMax;
     server.on('error', () => {
-      if (this.#server !== server) this.#join();
+      if (this.#server !== server) this.#connectToHub();
     });
     server.listen(this.#hubAddress, () => {
       this.#server = server;
@@ -67,7 +67,7 @@ export class LocalNeighbours implements Neighbours {
   }
 
   /** Connects to the hub, and tries to become the hub when that connection closes. */
-  #join(): void {
+  #connectToHub(): void {
     if (this.#isClosed) return;
     const peer = dial(this.#hubAddress);
     let wasConnected = false;

@@ -29,7 +29,7 @@ export class PeerState {
   }
 
   /** Called when the proxy starts to drop the peer's packets, which must not count against the peer. */
-  muted(): void {
+  onMuted(): void {
     this.update(undefined);
     this.#ignoredRetries = Number.POSITIVE_INFINITY;
   }

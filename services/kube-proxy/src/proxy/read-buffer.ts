@@ -48,6 +48,6 @@ function takeFromPool(pool: Buffer[], length: number): Buffer {
 }
 
 function returnToPool(bytes: Buffer): void {
-  const [pool, max] = bytes.length === smallBytes ? [pools.small, freeSmallMax] : [pools.large, freeLargeMax];
-  if (pool.length < max) pool.push(bytes);
+  const [pool, poolSizeMax] = bytes.length === smallBytes ? [pools.small, freeSmallMax] : [pools.large, freeLargeMax];
+  if (pool.length < poolSizeMax) pool.push(bytes);
 }

@@ -20,9 +20,9 @@ const retryMs = 10_000;
 /** About the time after which Linux gives up on unacknowledged data (`tcp_retries2`). */
 const giveUpMs = 15 * 60_000;
 
-export interface MirroredConnection {
+export interface MonitoredConnection {
   /** Whether an injected fault separates the client from the backend. */
-  isCut(): boolean;
+  isPartitioned(): boolean;
   /** Called after each check with the current cause, or undefined if packets can pass. */
   setStall(cause: StallCause | undefined): void;
 }
@@ -36,18 +36,18 @@ class Side {
   mode: Mode = 'normal';
   hasPeerClosed = false;
   #isProbing = false;
-  #lookup: Uint8Array | undefined;
+  #lookupRequest: Uint8Array | undefined;
 
   constructor(stream: TcpStream) {
     this.stream = stream;
   }
 
-  get lookup(): Uint8Array {
-    this.#lookup ??= tcpLookupRequest({
+  get lookupRequest(): Uint8Array {
+    this.#lookupRequest ??= tcpLookupRequest({
       local: this.stream.localAddress(),
       remote: this.stream.remoteAddress(),
     });
-    return this.#lookup;
+    return this.#lookupRequest;
   }
 
   probe(isOn: boolean): void {
@@ -75,7 +75,7 @@ interface Entry {
   /**
    * True after the first check. Only long-lived connections are probed, so short ones cost no system call.
    */
-  isLasting: boolean;
+  isLongLived: boolean;
 }
 
 /**
@@ -88,7 +88,7 @@ export class SilenceMirror {
   readonly #timers: Timers;
   readonly #log: Logger;
   readonly #table = new SocketTable();
-  readonly #entries = new Map<MirroredConnection, Entry>();
+  readonly #entries = new Map<MonitoredConnection, Entry>();
   #timer: Timer | undefined;
   #hasSockDiag = false;
   #isStopped = false;
@@ -100,19 +100,19 @@ export class SilenceMirror {
   }
 
   /** Adds the client's stream first, and the backend's when it is connected. */
-  add(connection: MirroredConnection, stream: TcpStream): void {
-    const entry = this.#entries.get(connection) ?? { sides: [], isLasting: false };
+  add(connection: MonitoredConnection, stream: TcpStream): void {
+    const entry = this.#entries.get(connection) ?? { sides: [], isLongLived: false };
     entry.sides.push(new Side(stream));
     this.#entries.set(connection, entry);
     this.#schedule(checkIntervalMs);
   }
 
-  delete(connection: MirroredConnection): void {
+  delete(connection: MonitoredConnection): void {
     this.#entries.delete(connection);
   }
 
   /** Whether the client had sent a FIN or a reset at the latest check, even if its data is still unread. */
-  hasClientClosed(connection: MirroredConnection): boolean {
+  hasClientClosed(connection: MonitoredConnection): boolean {
     return this.#entries.get(connection)?.sides[0]?.hasPeerClosed ?? true;
   }
 
@@ -140,7 +140,7 @@ export class SilenceMirror {
       if (mode !== 'muted') continue;
       // Stop keepalives, which would show the peer that this socket is still reachable.
       side.probe(false);
-      side.peer.muted();
+      side.peer.onMuted();
     }
   }
 
@@ -156,12 +156,12 @@ export class SilenceMirror {
   }
 
   async #check(): Promise<void> {
-    const longLived = [...this.#entries.values()].filter(({ isLasting }) => isLasting);
-    for (const entry of this.#entries.values()) entry.isLasting = true;
-    if (longLived.splice(probedMax).length > 0)
+    const longLivedEntries = [...this.#entries.values()].filter(({ isLongLived }) => isLongLived);
+    for (const entry of this.#entries.values()) entry.isLongLived = true;
+    if (longLivedEntries.splice(probedMax).length > 0)
       this.#warn(new Error(`over ${probedMax} connections are open`));
-    const probed = longLived.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
-    let delayMs = checkIntervalMs * (1 + Math.floor(longLived.length / connectionsPerCheck));
+    const probed = longLivedEntries.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
+    let delayMs = checkIntervalMs * (1 + Math.floor(longLivedEntries.length / connectionsPerCheck));
     try {
       if (probed.length > 0) await this.#readSocketStates(probed);
     } catch (error) {
@@ -183,7 +183,7 @@ export class SilenceMirror {
     // socket as for missing support.
     if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest('listening'));
     this.#hasSockDiag = true;
-    const sockets = await this.#table.lookUp(sides.map(({ lookup }) => lookup));
+    const sockets = await this.#table.lookUp(sides.map(({ lookupRequest }) => lookupRequest));
     for (const [index, side] of sides.entries()) {
       if (side.mode === 'muted') continue;
       side.peer.update(sockets[index]);
@@ -203,10 +203,10 @@ export class SilenceMirror {
 }
 
 function stallCauseOf(
-  connection: MirroredConnection,
+  connection: MonitoredConnection,
   [client, backend]: readonly Side[],
 ): StallCause | undefined {
-  if (connection.isCut()) return 'fault';
+  if (connection.isPartitioned()) return 'fault';
   if (backend?.peer.isUnreachable) return 'backend';
   return client?.peer.isUnreachable ? 'client' : undefined;
 }

@@ -9,7 +9,7 @@ import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
 import { DelayLine } from './delay-line.js';
 import type { Link, OpenLink, TrafficDirection } from './link.js';
-import type { MirroredConnection, SilenceMirror } from './silence-mirror.adapter.js';
+import type { MonitoredConnection, SilenceMirror } from './silence-mirror.adapter.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;
@@ -47,7 +47,7 @@ export interface TcpConnectionOptions {
     trace: HopTrace | undefined,
   ) => Backend | 'denied' | undefined;
   /** Called once, when the connection has reached a backend or is given up. */
-  readonly settled: (outcome: CountedOutcome, openedMs: number) => void;
+  readonly settled: (outcome: CountedOutcome, openedAtMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly onConnected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
   /**
@@ -66,12 +66,12 @@ export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedC
  * A proxied TCP connection, which consists of a client stream and a backend stream. A half-close is
  * forwarded, and the other direction stays open. If either connection breaks, the other one is reset.
  */
-export class TcpConnection implements MirroredConnection {
+export class TcpConnection implements MonitoredConnection {
   readonly trace: HopTrace | undefined;
   readonly #options: TcpConnectionOptions;
   readonly #client: TcpStream;
   /** The timestamp that the connection counter records for this connection. */
-  #openedMs: number;
+  #openedAtMs: number;
   readonly #refusedBackends: Backend[] = [];
   #target: Backend | undefined;
   #backendStream: TcpStream | undefined;
@@ -83,9 +83,9 @@ export class TcpConnection implements MirroredConnection {
   /** Directions that have not closed. */
   #openDirections = 2;
 
-  constructor(client: TcpStream, options: TcpConnectionOptions, openedMs: number, trace?: HopTrace) {
+  constructor(client: TcpStream, options: TcpConnectionOptions, openedAtMs: number, trace?: HopTrace) {
     this.trace = trace;
-    this.#openedMs = openedMs;
+    this.#openedAtMs = openedAtMs;
     this.#client = client;
     this.#options = options;
     options.mirror?.add(this, client);
@@ -96,7 +96,7 @@ export class TcpConnection implements MirroredConnection {
     const client = this.#client;
     const target = this.#options.chooseBackend(client, this.#refusedBackends, this.trace);
     if (target === undefined || target === 'denied') {
-      this.#options.settled(target ?? 'failed', this.#openedMs);
+      this.#options.settled(target ?? 'failed', this.#openedAtMs);
       this.trace?.giveUp();
       client.reset(); // The client notices the rejection immediately, as with a packet filter.
       this.destroy();
@@ -105,19 +105,19 @@ export class TcpConnection implements MirroredConnection {
     this.#target = target;
     this.#describeConnection = () => proxiedConnection(client, target);
     this.#link = undefined;
-    const link = this.link();
+    const link = this.getLink();
     if (link === undefined) this.#connect(target);
     else this.#connectAfterPartition(target, link, link.monotonicMs() + partitionedMsMax);
   }
 
   /** Returns undefined until there are faults between pods. */
-  link(): Link | undefined {
+  getLink(): Link | undefined {
     if (this.#describeConnection !== undefined) this.#link ??= this.#options.openLink?.(this.#describeConnection);
     return this.#link;
   }
 
-  isCut(): boolean {
-    return this.link()?.delayMs('toBackend') === Number.POSITIVE_INFINITY;
+  isPartitioned(): boolean {
+    return this.getLink()?.delayMs('toBackend') === Number.POSITIVE_INFINITY;
   }
 
   setStall(cause: StallCause | undefined): void {
@@ -140,10 +140,10 @@ export class TcpConnection implements MirroredConnection {
     if (Number.isFinite(link.delayMs('toBackend'))) {
       // Add the waiting time to the timestamp, so that a success is not recorded as having happened during
       // the partition.
-      this.#openedMs += Math.round(partitionedMsMax - remainingMs);
+      this.#openedAtMs += Math.round(partitionedMsMax - remainingMs);
       this.#connect(target);
     } else if (remainingMs <= 0) {
-      this.#options.settled('failed', this.#openedMs);
+      this.#options.settled('failed', this.#openedAtMs);
       this.trace?.tried(target, 'partitioned');
       this.trace?.giveUp();
       this.forwardReset(this.#client);
@@ -198,7 +198,7 @@ export class TcpConnection implements MirroredConnection {
     const success = isRetried ? 'retried' : 'succeeded';
     // Under a reset fault, the connection is reset before it has carried a request and a response.
     const willBeReset = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
-    this.#options.settled(willBeReset ? 'failed' : success, this.#openedMs);
+    this.#options.settled(willBeReset ? 'failed' : success, this.#openedAtMs);
     this.#options.mirror?.add(this, backend);
     const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, onFirstBytes: responded });
     const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, onFirstBytes: requested });
@@ -311,8 +311,8 @@ class Pipe implements StreamReader {
 
   #getDelayLine(): DelayLine | undefined {
     if (this.#activeDelayLine !== undefined) return this.#activeDelayLine;
-    const link = this.#connection.link();
-    if (link === undefined || link.isClear(this.#way)) return undefined;
+    const link = this.#connection.getLink();
+    if (link === undefined || link.isUnaffected(this.#way)) return undefined;
     this.#activeDelayLine = new DelayLine({
       link,
       way: this.#way,

@@ -9,7 +9,7 @@ import {
 import type { World } from '@kubelab/world';
 import type { Permits } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
-import { isServed } from '../rules/choice.js';
+import { hasBackends } from '../rules/choice.js';
 import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
@@ -88,7 +88,7 @@ export class TcpProxy {
   /** Returns the addresses that this proxy currently serves. */
   boundAddresses(): string[] {
     return [...this.#listeners.values()]
-      .filter((listener) => listener.listening)
+      .filter((listener) => listener.isListening)
       .map((listener) => listener.key);
   }
 
@@ -162,13 +162,13 @@ class ProxyListener {
         ),
       stalled: (backend) => {
         const { service, backends, isHostPort } = this.#spec;
-        const isCurrent = this.listening && backends.some(({ host }) => host === backend.host);
+        const isCurrent = this.isListening && backends.some(({ host }) => host === backend.host);
         if (isCurrent && isHostPort !== true) options.stalled?.(service, backend);
       },
       chooseBackend: (client, refusedBackends, trace) => this.#chooseBackend(client, refusedBackends, trace),
       onConnected: (client, backend) => this.#onConnected(client.remoteAddress().address, backend),
-      settled: (outcome, openedMs) => {
-        if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedMs);
+      settled: (outcome, openedAtMs) => {
+        if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedAtMs);
       },
       onClosed: (connection) => {
         if (this.#connections.delete(connection)) counts.closed += 1;
@@ -177,7 +177,7 @@ class ProxyListener {
     this.update(spec);
   }
 
-  get listening(): boolean {
+  get isListening(): boolean {
     return this.#binding?.isBound ?? false;
   }
 
@@ -191,8 +191,8 @@ class ProxyListener {
 
   update(spec: DesiredListener): void {
     this.#spec = spec;
-    if (!isServed(spec) && this.#options.listensAlways !== true) {
-      if (this.listening) this.#options.neighbours?.notifyAddressFreed();
+    if (!hasBackends(spec) && this.#options.listensAlways !== true) {
+      if (this.isListening) this.#options.neighbours?.notifyAddressFreed();
       this.#unbind();
     } else if (this.#binding === undefined) this.#bind();
   }
@@ -247,7 +247,7 @@ class ProxyListener {
 
   #accept(client: TcpStream): void {
     const nowMs = this.#options.telemetry.tracer.nowMs();
-    const openedMs = Math.round(nowMs);
+    const openedAtMs = Math.round(nowMs);
     const trace = this.#options.hops?.start(this.#spec.service, nowMs, () => ({
       protocol: 'TCP',
       isHostPort: this.#spec.isHostPort,
@@ -256,11 +256,11 @@ class ProxyListener {
     }));
     if (this.#connections.size >= connectionsMax) {
       trace?.giveUp(`this address already has ${connectionsMax} connections`);
-      this.#connectionOptions.settled('failed', openedMs);
+      this.#connectionOptions.settled('failed', openedAtMs);
       client.reset();
       return;
     }
-    const connection = new TcpConnection(client, this.#connectionOptions, openedMs, trace);
+    const connection = new TcpConnection(client, this.#connectionOptions, openedAtMs, trace);
     this.#connections.add(connection);
     this.#counts.accepted += 1;
     const { health } = this.#options;

@@ -14,14 +14,14 @@ import type { ConnectStream, TcpStream } from './tcp-stream.js';
  */
 export function acceptStreams(server: Server, accept: (client: TcpStream) => void): void {
   const bindings = nodeTcp;
-  const listening = propertiesOf(server)._handle;
+  const serverHandle = propertiesOf(server)._handle;
   if (
     bindings !== undefined &&
-    typeof listening === 'object' &&
-    listening !== null &&
-    'onconnection' in listening
+    typeof serverHandle === 'object' &&
+    serverHandle !== null &&
+    'onconnection' in serverHandle
   ) {
-    listening.onconnection = (status: number, handle: unknown) => {
+    serverHandle.onconnection = (status: number, handle: unknown) => {
       // Ignore a failed accept, for example for lack of file descriptors. It affects only that client.
       if (status === 0 && handle instanceof bindings.Tcp) accept(new HandleStream(bindings, handle));
     };

@@ -58,14 +58,14 @@ export class UdpFlow {
   #isConnected = false;
   /** The client's latest datagrams, without a response so far. */
   #pendingDatagrams: { readonly data: Uint8Array; readonly atMs: number }[] = [];
-  #lastMs: number;
+  #lastActiveAtMs: number;
   #isStream = false;
   hasResponse = false;
 
   constructor(options: UdpFlowOptions) {
     this.#options = options;
     this.#startedAtMs = options.clock.monotonicMs();
-    this.#lastMs = this.#startedAtMs;
+    this.#lastActiveAtMs = this.#startedAtMs;
   }
 
   get client(): Client {
@@ -78,11 +78,11 @@ export class UdpFlow {
 
   isIdle(nowMs: number): boolean {
     const limitMs = this.#isStream ? streamIdleMs : this.hasResponse ? repliedIdleMs : unrepliedIdleMs;
-    return nowMs - this.#lastMs > limitMs;
+    return nowMs - this.#lastActiveAtMs > limitMs;
   }
 
   send(data: Uint8Array, nowMs: number): void {
-    this.#lastMs = nowMs;
+    this.#lastActiveAtMs = nowMs;
     this.#isStream ||= nowMs - this.#startedAtMs > streamAfterMs;
     this.#options.report?.trace?.countBytes('sent', data.byteLength);
     this.#retain(data, nowMs);
@@ -94,7 +94,7 @@ export class UdpFlow {
    * Call this when the backend is removed. Resends recent datagrams that have no response to another backend.
    * Returns false if there are none.
    */
-  leaveBackend(): boolean {
+  failOver(): boolean {
     const sinceMs = this.#options.clock.monotonicMs() - resendWindowMs;
     if (this.#socket === undefined || !this.#pendingDatagrams.some(({ atMs }) => atMs >= sinceMs)) return false;
     this.#switchBackend(this.#socket, 'removed');
@@ -127,7 +127,7 @@ export class UdpFlow {
     this.#isConnected = false;
     socket.on('error', () => this.#switchBackend(socket));
     socket.on('message', (data) => {
-      this.#lastMs = this.#options.clock.monotonicMs();
+      this.#lastActiveAtMs = this.#options.clock.monotonicMs();
       // A reply settles only one datagram. Several may be pending, such as a resolver's A and AAAA queries.
       this.#pendingDatagrams.shift();
       this.#refusedBackends = [];

@@ -4,7 +4,7 @@ import { type ConnectionCounter, type HopRecorder, socketText } from '@kubelab/t
 import type { World } from '@kubelab/world';
 import type { Permits } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
-import { isServed } from '../rules/choice.js';
+import { hasBackends } from '../rules/choice.js';
 import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
@@ -65,7 +65,7 @@ export class UdpProxy {
 
   apply(desiredListeners: readonly DesiredListener[]): void {
     const desiredKeys = new Set(desiredListeners.map(({ key }) => key));
-    const listenersWithBackends = new Map(desiredListeners.filter(isServed).map((listener) => [listener.key, listener]));
+    const listenersWithBackends = new Map(desiredListeners.filter(hasBackends).map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (listenersWithBackends.has(key)) continue;
       this.#listeners.delete(key);
@@ -125,7 +125,7 @@ class UdpListener {
   update(spec: DesiredListener): void {
     this.#spec = spec;
     const backends = new Set((spec.serving ?? spec.backends).map(({ host, port }) => `${host}:${port}`));
-    this.#server?.keepBackends(({ host, port }) => backends.has(`${host}:${port}`));
+    this.#server?.pruneFlows(({ host, port }) => backends.has(`${host}:${port}`));
   }
 
   close(): void {

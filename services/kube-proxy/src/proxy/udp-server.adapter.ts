@@ -54,10 +54,10 @@ export class UdpServer {
    * Closes the flows of backends that no longer serve. Flows with unanswered datagrams move to another
    * backend.
    */
-  keepBackends(isServing: (backend: Backend) => boolean): void {
+  pruneFlows(isServing: (backend: Backend) => boolean): void {
     for (const flow of this.#flows.values()) {
       const isRetained = flow.backend !== undefined && isServing(flow.backend);
-      if (!isRetained && !flow.leaveBackend()) this.#closeFlow(flow);
+      if (!isRetained && !flow.failOver()) this.#closeFlow(flow);
     }
   }
 

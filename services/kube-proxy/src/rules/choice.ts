@@ -20,7 +20,7 @@ export function preferredFor({ preferred }: DesiredListener, client: string): re
 }
 
 /** Whether any client has a backend. If not, the proxy need not open the listener's socket. */
-export function isServed({ backends, bySource = [] }: DesiredListener): boolean {
+export function hasBackends({ backends, bySource = [] }: DesiredListener): boolean {
   return (
     backends.length > 0 || bySource.some((group) => group.sources.length > 0 && group.backends.length > 0)
   );

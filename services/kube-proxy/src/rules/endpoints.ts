@@ -104,9 +104,9 @@ function filterByHints(readyCandidates: readonly Candidate[], { nodeName, zone }
       return [];
     return readyCandidates.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
   };
-  const onNode = filterByHint('forNodes', nodeName);
-  const inZone = onNode.length > 0 ? onNode : filterByHint('forZones', zone);
-  return inZone.length > 0 ? inZone : readyCandidates;
+  const nodeMatches = filterByHint('forNodes', nodeName);
+  const hintMatches = nodeMatches.length > 0 ? nodeMatches : filterByHint('forZones', zone);
+  return hintMatches.length > 0 ? hintMatches : readyCandidates;
 }
 
 export function isReady({ endpoint }: { readonly endpoint: Endpoint }): boolean {

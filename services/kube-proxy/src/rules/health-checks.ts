@@ -34,10 +34,10 @@ export function healthChecks(input: {
   const slices = slicesByService(input.slices);
   return checkedServices.map(({ metadata: { namespace = '', name }, spec }) => {
     const endpoints = (slices.get(`${namespace}/${name}`) ?? []).flatMap((slice) => slice.endpoints ?? []);
-    const local = endpoints.filter(
+    const readyLocalEndpoints = endpoints.filter(
       (endpoint) => endpoint.nodeName === input.nodeName && isReady({ endpoint }),
     );
-    const localEndpoints = new Set(local.map(({ addresses }) => addresses[0])).size;
+    const localEndpoints = new Set(readyLocalEndpoints.map(({ addresses }) => addresses[0])).size;
     return { namespace, name, port: spec?.healthCheckNodePort ?? 0, localEndpoints };
   });
 }

@@ -32,9 +32,9 @@ const isUnchanged = (statsBefore: Stats, statsAfter: Stats) =>
 export async function* packFile(
   handle: FileHandle,
   path: string,
-  opened: Stats,
+  initialStats: Stats,
 ): AsyncGenerator<Buffer | BackupWarning> {
-  let stats = opened;
+  let stats = initialStats;
   for (let attempt = 0; attempt < readsMax && stats.size <= smallBytesMax; attempt += 1) {
     const statsBefore = stats;
     const data = Buffer.alloc(statsBefore.size);

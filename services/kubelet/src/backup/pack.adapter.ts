@@ -23,7 +23,7 @@ const entryChangedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
 interface WalkState {
   readonly startedMs: number;
   /** Maps each file with several hard links to the first path under which it was packed. */
-  readonly linked: Map<string, string>;
+  readonly pathByInode: Map<string, string>;
 }
 
 interface OpenedFile {
@@ -38,7 +38,7 @@ type ArchiveChunks = AsyncGenerator<Buffer | BackupWarning>;
 /** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
 export function packFolder(folder: string, name: string): ArchiveChunks {
   // Rounds up, because the times of files have fractions of a millisecond.
-  return pack(Buffer.from(folder), name, { startedMs: Date.now() + 1, linked: new Map() });
+  return pack(Buffer.from(folder), name, { startedMs: Date.now() + 1, pathByInode: new Map() });
 }
 
 const ignoreIfChanged = (path: string) => (error: unknown) => {
@@ -69,10 +69,10 @@ async function* pack(source: Buffer, path: string, walk: WalkState): ArchiveChun
   const handle = await open(source, openFlags).catch(ignoreIfChanged(path));
   if (handle === undefined) return yield removedWarning(path);
   try {
-    const opened = { source, path, handle, stats: await handle.stat() };
-    if (opened.stats.isFile())
-      yield* asHardLink(path, opened.stats, walk) ?? packFile(handle, path, opened.stats);
-    else if (opened.stats.isDirectory()) yield* packDirectory(opened, walk);
+    const openedFile = { source, path, handle, stats: await handle.stat() };
+    if (openedFile.stats.isFile())
+      yield* asHardLink(path, openedFile.stats, walk) ?? packFile(handle, path, openedFile.stats);
+    else if (openedFile.stats.isDirectory()) yield* packDirectory(openedFile, walk);
     else yield removedWarning(path);
   } finally {
     await handle.close();
@@ -99,13 +99,13 @@ async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk:
  * Returns a hard link entry if the inode is already packed. Otherwise records the inode, and returns
  * undefined.
  */
-function asHardLink(path: string, stats: Stats, { linked }: WalkState): Buffer[] | undefined {
+function asHardLink(path: string, stats: Stats, { pathByInode }: WalkState): Buffer[] | undefined {
   // The key includes the birth time, because the inodes of deleted files are reused.
   const inode = `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
-  const target = linked.get(inode);
+  const target = pathByInode.get(inode);
   // A folder that changes can list a name twice, and a link to itself could not be restored.
   if (target === path) return [];
   if (target !== undefined) return [tarHeader({ ...headerOf(path, stats), type: 'link', target })];
-  if (stats.nlink > 1 && linked.size < linkedFilesMax) linked.set(inode, path);
+  if (stats.nlink > 1 && pathByInode.size < linkedFilesMax) pathByInode.set(inode, path);
   return undefined;
 }

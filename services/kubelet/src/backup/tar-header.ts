@@ -17,7 +17,7 @@ export interface Header {
 
 export const blockBytes = 512;
 const nameBytes = 100;
-const magics = { gnu: 'ustar  \0', pax: 'ustar\u000000' };
+const formatMagics = { gnu: 'ustar  \0', pax: 'ustar\u000000' };
 const typeFlags = {
   file: '0',
   link: '1',
@@ -53,20 +53,20 @@ export function sparseHeader(
   header: Header & { readonly sizeBytes: number },
   extents: readonly Extent[],
 ): Buffer {
-  const map = [...extents, { at: header.sizeBytes, bytes: 0 }];
+  const sparseMap = [...extents, { at: header.sizeBytes, bytes: 0 }];
   const records = [
     `GNU.sparse.size=${header.sizeBytes}`,
-    `GNU.sparse.numblocks=${map.length}`,
-    `GNU.sparse.map=${map.map(({ at, bytes }) => `${at},${bytes}`).join()}`,
+    `GNU.sparse.numblocks=${sparseMap.length}`,
+    `GNU.sparse.map=${sparseMap.map(({ at, bytes }) => `${at},${bytes}`).join()}`,
     `path=${header.path}`,
   ];
   const data = Buffer.from(records.map(paxRecord).join(''), 'latin1');
   const sizeBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
   return Buffer.concat([
-    encodeHeaderBlock({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, magics.pax),
+    encodeHeaderBlock({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, formatMagics.pax),
     data,
     padding(data.length),
-    encodeHeaderBlock({ ...header, sizeBytes }, magics.pax),
+    encodeHeaderBlock({ ...header, sizeBytes }, formatMagics.pax),
   ]);
 }
 
@@ -78,7 +78,7 @@ function paxRecord(text: string): string {
 
 function encodeHeaderBlock(
   { path, type, mode, uid, gid, mtimeSeconds, sizeBytes = 0, target = '' }: Header,
-  magic = magics.gnu,
+  magic = formatMagics.gnu,
 ): Buffer {
   const block = Buffer.alloc(blockBytes);
   block.write(path, 0, nameBytes, 'latin1');

@@ -41,7 +41,7 @@ const extentsOf = ({ extents, sizeBytes }: TarEntry) => extents ?? [{ at: 0, byt
 class Unpacker {
   readonly #folder: Buffer;
   readonly #volume: string;
-  readonly #order: EntryOrder;
+  readonly #entryOrder: EntryOrder;
   /** The file being written. `pendingExtents` is a stack of the extents whose data has not arrived yet. */
   #currentFile: { readonly entry: TarEntry; readonly handle: FileHandle; readonly pendingExtents: Extent[] } | undefined;
   #chownFailures = 0;
@@ -49,13 +49,13 @@ class Unpacker {
   constructor(folder: string, volume: string) {
     this.#folder = Buffer.from(folder);
     this.#volume = volume;
-    this.#order = new EntryOrder(volume);
+    this.#entryOrder = new EntryOrder(volume);
   }
 
   async beginEntry(entry: TarEntry): Promise<void> {
     await this.#finishFile();
     // Set a folder's mode after its entries are written, because the mode may forbid writing.
-    for (const folder of this.#order.take(entry)) await this.#setAttributes(folder);
+    for (const folder of this.#entryOrder.take(entry)) await this.#setAttributes(folder);
     await this.#create(entry).catch(async (error: unknown) => {
       if (codeOf(error) !== 'EEXIST' || entry.path === this.#volume) throw error;
       // A file that a pod replaces while its folder is read can be listed twice.
@@ -69,7 +69,7 @@ class Unpacker {
     if (entry.type === 'directory') await mkdir(path, { mode: 0o700 });
     else if (entry.type === 'file')
       this.#currentFile = { entry, handle: await open(path, 'wx', 0o600), pendingExtents: extentsOf(entry).toReversed() };
-    else if (entry.type === 'link') await link(await this.#linkedFile(entry), path);
+    else if (entry.type === 'link') await link(await this.#resolveLinkTarget(entry), path);
     else {
       await symlink(Buffer.from(entry.target, 'latin1'), path);
       await this.#setAttributes(entry);
@@ -98,7 +98,7 @@ class Unpacker {
 
   async end(): Promise<number> {
     await this.#finishFile();
-    const folders = this.#order.end();
+    const folders = this.#entryOrder.end();
     if (folders.length === 0) throw new TarError(`there are no entries of ${this.#volume}`);
     for (const folder of folders) await this.#setAttributes(folder);
     return this.#chownFailures;
@@ -125,7 +125,7 @@ class Unpacker {
   /**
    * Returns the file that a hard link names, after checking that its path passes through no symbolic link.
    */
-  async #linkedFile({ path, target }: TarEntry): Promise<Buffer> {
+  async #resolveLinkTarget({ path, target }: TarEntry): Promise<Buffer> {
     const parts = target.split('/');
     for (let length = this.#volume.split('/').length + 1; length <= parts.length; length += 1) {
       const stats = await lstat(this.#pathOf(parts.slice(0, length).join('/')));

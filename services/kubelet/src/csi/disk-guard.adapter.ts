@@ -5,7 +5,7 @@ import { readdir, readlink, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { diskGuardPrefix } from '@kubelab/api/machine-disks';
-import { ignoring, type World, writeToPipe } from '@kubelab/world';
+import { ignoreErrorCodes, type World, writeToPipe } from '@kubelab/world';
 import { csiPaths } from './paths.js';
 
 const guardScript = fileURLToPath(new URL('../../../assets/disk-guard.sh', import.meta.url));
@@ -19,7 +19,7 @@ const releaseWaitMs = 5_000;
  */
 async function locateGuard(targetPath: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
   const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(targetPath) ?? [];
-  const device = await readlink(targetPath).catch(ignoring('ENOENT', 'EINVAL'));
+  const device = await readlink(targetPath).catch(ignoreErrorCodes('ENOENT', 'EINVAL'));
   if (uid === undefined || device === undefined) return undefined;
   return { uid, pipe: `${dirname(device)}/${diskGuardPrefix}${uid}-${volume}` };
 }
@@ -60,7 +60,7 @@ export async function releaseGuard({ clock, timers }: World, targetPath: string)
 /** Calls releaseGuard() for all pods of a node. */
 export async function releaseGuards(world: World, dataDirectory: string): Promise<void> {
   const { pods } = csiPaths(dataDirectory);
-  const namesIn = async (folder: string) => (await readdir(folder).catch(ignoring('ENOENT'))) ?? [];
+  const namesIn = async (folder: string) => (await readdir(folder).catch(ignoreErrorCodes('ENOENT'))) ?? [];
   for (const uid of await namesIn(pods))
     for (const volume of await namesIn(`${pods}/${uid}`))
       await releaseGuard(world, `${pods}/${uid}/${volume}/mount`);

@@ -1,8 +1,8 @@
 import { readlink, rm, symlink } from 'node:fs/promises';
 import { diskDriver, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
-import { identityOf, type NodePlugin } from '@kubelab/wire/csi';
+import { createIdentityService, type NodePlugin } from '@kubelab/wire/csi';
 import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
-import { ignoring, type World } from '@kubelab/world';
+import { ignoreErrorCodes, type World } from '@kubelab/world';
 import { ensureGuard, releaseGuard } from './disk-guard.adapter.js';
 
 interface DiskPluginOptions {
@@ -19,7 +19,7 @@ interface DiskPluginOptions {
  */
 export function createDiskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
   return {
-    ...identityOf(diskDriver),
+    ...createIdentityService(diskDriver),
     getInfo: () => ({ type: 'CSIPlugin', name: diskDriver, supportedVersions: ['1.0.0'] }),
     notifyRegistrationStatus: () => ({}),
     nodeGetInfo: () => ({ nodeId: nodeName }),
@@ -36,7 +36,7 @@ export function createDiskPlugin({ world, nodeName, dataDirectory, diskDirectory
       };
       await assertAttached();
       // An existing link has the wrong target if the cluster's data directory was moved.
-      if ((await readlink(targetPath).catch(ignoring('ENOENT'))) !== device) {
+      if ((await readlink(targetPath).catch(ignoreErrorCodes('ENOENT'))) !== device) {
         await rm(targetPath, { force: true });
         await symlink(device, targetPath);
       }

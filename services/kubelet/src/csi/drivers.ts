@@ -42,7 +42,7 @@ interface DriversOptions {
 /** Discovers and registers the node's CSI drivers through their sockets in `plugins_registry`. */
 export class Drivers {
   readonly #options: DriversOptions;
-  readonly #driversBySocket = new Map<string, { readonly identity: string; readonly driver: Driver }>();
+  readonly #driversBySocket = new Map<string, { readonly socketId: string; readonly driver: Driver }>();
 
   constructor(options: DriversOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class Drivers {
 
   /** If two plugins have the same name, as during an update, the newer one wins. */
   list(): Driver[] {
-    return latestOf([...this.#driversBySocket.values()].map(({ driver }) => driver));
+    return latestPerName([...this.#driversBySocket.values()].map(({ driver }) => driver));
   }
 
   find(name: string): Driver | undefined {
@@ -63,14 +63,14 @@ export class Drivers {
    */
   async scan(): Promise<boolean> {
     const sockets = await this.#options.sockets.list();
-    for (const [path, { identity, driver }] of this.#driversBySocket) {
-      if (sockets.get(path) === identity) continue;
+    for (const [path, { socketId, driver }] of this.#driversBySocket) {
+      if (sockets.get(path) === socketId) continue;
       this.#driversBySocket.delete(path);
       driver.close();
     }
     let isComplete = true;
-    for (const [path, identity] of sockets)
-      if (!this.#driversBySocket.has(path) && !(await this.#register(path, identity))) isComplete = false;
+    for (const [path, socketId] of sockets)
+      if (!this.#driversBySocket.has(path) && !(await this.#register(path, socketId))) isComplete = false;
     return isComplete;
   }
 
@@ -78,18 +78,18 @@ export class Drivers {
     for (const { driver } of this.#driversBySocket.values()) driver.close();
   }
 
-  async #register(path: string, identity: string): Promise<boolean> {
+  async #register(path: string, socketId: string): Promise<boolean> {
     const { log, sockets, publish } = this.#options;
     const { client, close } = sockets.connect(path, registrationTimeoutMs);
     try {
       const info = await client.getInfo({});
       try {
         const driver = await this.#connectDriver({ ...info, endpoint: info.endpoint || path });
-        await publish(latestOf([...this.list(), driver])).catch((error: unknown) => {
+        await publish(latestPerName([...this.list(), driver])).catch((error: unknown) => {
           driver.close();
           throw error;
         });
-        this.#driversBySocket.set(path, { identity, driver });
+        this.#driversBySocket.set(path, { socketId, driver });
       } catch (error) {
         const message = `RegisterPlugin error -- plugin registration failed with err: ${reasonOf(error)}`;
         await client.notifyRegistrationStatus({ pluginRegistered: false, error: message });
@@ -137,13 +137,13 @@ export class Drivers {
   }
 }
 
-function latestOf(drivers: readonly Driver[]): Driver[] {
+function latestPerName(drivers: readonly Driver[]): Driver[] {
   return [...new Map(drivers.map((driver) => [driver.name, driver])).values()];
 }
 
 /** Returns the message of an expected error, and rethrows all others. */
 function reasonOf(error: unknown): string {
-  for (const kind of [GrpcError, ProtobufError, ApiError, RegistrationError])
-    if (error instanceof kind) return error.message;
+  for (const errorClass of [GrpcError, ProtobufError, ApiError, RegistrationError])
+    if (error instanceof errorClass) return error.message;
   throw error;
 }

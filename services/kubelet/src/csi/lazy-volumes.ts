@@ -13,7 +13,7 @@ const pollIntervalMs = 5_000;
  */
 export class LazyVolumes implements CsiVolumes {
   readonly #options: CsiOptions;
-  #loaded: Promise<RunningVolumeManager> | undefined;
+  #volumeManager: Promise<RunningVolumeManager> | undefined;
   #watch: Timer | undefined;
 
   constructor(options: CsiOptions) {
@@ -31,7 +31,7 @@ export class LazyVolumes implements CsiVolumes {
 
   async stop(): Promise<void> {
     this.#watch?.cancel();
-    await (await this.#loaded)?.close();
+    await (await this.#volumeManager)?.close();
   }
 
   async setUp(request: CsiRequest): Promise<string> {
@@ -39,21 +39,21 @@ export class LazyVolumes implements CsiVolumes {
   }
 
   async tearDown(podKey: string, retainedUid?: string): Promise<void> {
-    await (await this.#loaded)?.volumes.tearDown(podKey, retainedUid);
+    await (await this.#volumeManager)?.volumes.tearDown(podKey, retainedUid);
   }
 
   async areIntact(uid: string): Promise<boolean | undefined> {
-    return (await this.#loaded)?.volumes.areIntact(uid);
+    return (await this.#volumeManager)?.volumes.areIntact(uid);
   }
 
   #load(): Promise<RunningVolumeManager> {
-    this.#loaded ??= import('./open.js')
+    this.#volumeManager ??= import('./open.js')
       .then(({ openVolumes }) => openVolumes(this.#options))
       .catch((error: unknown) => {
-        this.#loaded = undefined;
+        this.#volumeManager = undefined;
         throw error;
       });
-    return this.#loaded;
+    return this.#volumeManager;
   }
 
   async #watchRegistry(): Promise<void> {
@@ -63,7 +63,7 @@ export class LazyVolumes implements CsiVolumes {
     const cancel = watchOnce(registry, watchAgain);
     this.#watch = cancel === undefined ? world.timers.setTimeout(watchAgain, pollIntervalMs) : { cancel };
     try {
-      if (this.#loaded !== undefined || (await world.disk.list(registry)).length > 0)
+      if (this.#volumeManager !== undefined || (await world.disk.list(registry)).length > 0)
         (await this.#load()).rescan();
     } catch (error) {
       log.warn({ error, registry }, 'the plugins cannot be registered');

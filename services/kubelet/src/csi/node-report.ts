@@ -25,14 +25,14 @@ export async function publishDrivers(
       );
     labels[key] = value;
   }
-  const ids = JSON.stringify(Object.fromEntries(drivers.map((driver) => [driver.name, driver.nodeId])));
+  const nodeIdsJson = JSON.stringify(Object.fromEntries(drivers.map((driver) => [driver.name, driver.nodeId])));
   const annotations = {
     ...metadata.annotations,
     [controllerAttachesAnnotation]: 'true',
-    [nodeIdsAnnotation]: ids,
+    [nodeIdsAnnotation]: nodeIdsJson,
   };
   if (!deepEqual([labels, annotations], [metadata.labels, metadata.annotations])) {
-    const csiAnnotations = { [controllerAttachesAnnotation]: 'true', [nodeIdsAnnotation]: ids };
+    const csiAnnotations = { [controllerAttachesAnnotation]: 'true', [nodeIdsAnnotation]: nodeIdsJson };
     const topology = Object.fromEntries(drivers.flatMap((driver) => Object.entries(driver.topology)));
     await nodes.patch({ name }, 'merge', { metadata: { labels: topology, annotations: csiAnnotations } });
   }
@@ -48,11 +48,11 @@ export async function publishDrivers(
   const csiNodes = client.for<CSINode>(csiNodeKind);
   try {
     // CSINode driver entries are immutable, so an entry that has changed is removed and then added again.
-    const listed = (await csiNodes.get(undefined, name)).spec.drivers ?? [];
-    const remaining = listed.filter((entry) =>
+    const existingDrivers = (await csiNodes.get(undefined, name)).spec.drivers ?? [];
+    const remaining = existingDrivers.filter((entry) =>
       spec.drivers.some((driver) => sameStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),
     );
-    if (remaining.length < listed.length)
+    if (remaining.length < existingDrivers.length)
       await csiNodes.patch({ name }, 'merge', { spec: { drivers: remaining } });
     await csiNodes.patch({ name }, 'merge', { metadata: { ownerReferences }, spec });
   } catch (error) {

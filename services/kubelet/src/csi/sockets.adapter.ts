@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { nodeCalls } from '@kubelab/wire/csi';
 import { createGrpcClient, GrpcChannel } from '@kubelab/wire/grpc';
-import { ignoring } from '@kubelab/world';
+import { ignoreErrorCodes } from '@kubelab/world';
 import type { PluginSockets } from './drivers.js';
 
 /** Lists the Unix sockets of CSI plugins in the `plugins_registry` folder, and connects to them with gRPC. */
@@ -9,9 +9,9 @@ export function pluginSockets(registry: string): PluginSockets {
   return {
     list: async () => {
       const sockets = new Map<string, string>();
-      for (const name of (await readdir(registry).catch(ignoring('ENOENT'))) ?? []) {
+      for (const name of (await readdir(registry).catch(ignoreErrorCodes('ENOENT'))) ?? []) {
         const path = `${registry}/${name}`;
-        const stats = name.startsWith('.') ? undefined : await stat(path).catch(ignoring('ENOENT'));
+        const stats = name.startsWith('.') ? undefined : await stat(path).catch(ignoreErrorCodes('ENOENT'));
         // The inode and mtime change when a restarted plugin recreates its socket.
         if (stats?.isSocket()) sockets.set(path, `${stats.ino} ${stats.mtimeMs}`);
       }

@@ -103,7 +103,7 @@ export class VolumeManager implements CsiVolumes {
       changed: (node, oldNode) => {
         // A recreated Node has no drivers and volumes, so report them again.
         if (oldNode === undefined) this.rescan();
-        if (!deepEqual(node.status?.volumesInUse ?? [], this.#inUse())) this.#queue.add('use');
+        if (!deepEqual(node.status?.volumesInUse ?? [], this.#volumesInUse())) this.#queue.add('use');
         if (deepEqual(node.status?.volumesAttached, oldNode?.status?.volumesAttached)) return;
         for (const key of this.#waitingPods) wake(key);
         this.#waitingPods.clear();
@@ -274,14 +274,14 @@ export class VolumeManager implements CsiVolumes {
     return record.isStaged ? csiPaths(this.#options.dataDirectory).staging(record) : undefined;
   }
 
-  #inUse(): string[] {
+  #volumesInUse(): string[] {
     const attachedMounts = this.#records.list().filter(({ isAttached }) => isAttached);
     return [...new Set(attachedMounts.map(uniqueVolumeName))].sort();
   }
 
   #reportVolumesInUse(): Promise<Node> {
     const { client, nodeName } = this.#options;
-    return this.#mutex.take('use', () => reportInUse(client, nodeName, this.#inUse()));
+    return this.#mutex.take('use', () => reportInUse(client, nodeName, this.#volumesInUse()));
   }
 
   /** Rejects with ConfigError if the driver is not registered. */

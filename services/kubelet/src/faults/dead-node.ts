@@ -4,7 +4,7 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { type NodeFile, nodeFileName } from '../runtime/namespace/records.js';
 import { killGroup } from '../runtime/namespace/sandbox.js';
 import { runScriptFile, systemPath } from '../runtime/namespace/shell.js';
-import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
+import { listFolder, readRecord, writeRecord } from '../runtime/process/files.js';
 import { readSandbox } from '../runtime/sandbox-record.js';
 
 /**
@@ -15,7 +15,7 @@ const resetSeconds = 130;
 
 const resetFileOf = (dataDirectory: string) => `${dataDirectory}/resets.json`;
 
-async function networkOf(world: World, dataDirectory: string) {
+async function readBridge(world: World, dataDirectory: string) {
   return (await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`))?.bridge;
 }
 
@@ -28,7 +28,7 @@ export async function runSilenceScript(
   dataDirectory: string,
   action: 'route' | 'unroute' | 'unplug',
 ): Promise<void> {
-  const network = await networkOf(world, dataDirectory);
+  const network = await readBridge(world, dataDirectory);
   if (network === undefined) return;
   const { name, podCidr, ipv6Cidr } = network;
   const args = [action, name, podCidr, ...(ipv6Cidr === undefined ? [] : [ipv6Cidr])];
@@ -40,9 +40,9 @@ export async function runSilenceScript(
  * were evicted in the meantime.
  */
 export async function startResets(world: World, dataDirectory: string): Promise<void> {
-  const network = await networkOf(world, dataDirectory);
+  const network = await readBridge(world, dataDirectory);
   const addresses: string[] = [];
-  for (const uid of await namesIn(world, `${dataDirectory}/pods`)) {
+  for (const uid of await listFolder(world, `${dataDirectory}/pods`)) {
     const sandbox = await readSandbox(world, `${dataDirectory}/pods/${uid}`);
     if (sandbox?.hostNetwork === false) addresses.push(sandbox.ip, ...(sandbox.additionalIps ?? []));
   }

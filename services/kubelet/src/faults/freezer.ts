@@ -3,7 +3,7 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { containerDirectory } from '../runtime/container-file.js';
 import { RuntimeError } from '../runtime/cri.js';
 import { listExecPids } from '../runtime/process/exec.js';
-import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
+import { listFolder, readRecord, writeRecord } from '../runtime/process/files.js';
 import { type ProcessRow, processTable } from '../runtime/process/proc.adapter.js';
 import { processTreeOf } from '../runtime/process/stats.js';
 import { recordedProcess } from '../runtime/recorded.js';
@@ -73,7 +73,7 @@ export class Freezer {
 
   async thaw(isReleased: (holder: string) => boolean): Promise<void> {
     const world = this.#world;
-    const entryNames = (await namesIn(world, this.#recordsDirectory)).filter((name) => name.endsWith('.json'));
+    const entryNames = (await listFolder(world, this.#recordsDirectory)).filter((name) => name.endsWith('.json'));
     const released = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const readProcesses = async (files: readonly string[]) => {
       const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#recordsDirectory}/${name}`));
@@ -88,10 +88,10 @@ export class Freezer {
   }
 
   async #listContainerIds(podUids: readonly string[] | undefined): Promise<string[]> {
-    const allPodUids = await namesIn(this.#world, this.#podsDirectory);
+    const allPodUids = await listFolder(this.#world, this.#podsDirectory);
     const ids: string[] = [];
     for (const uid of allPodUids.filter((name) => podUids?.includes(name) ?? true)) {
-      const entryNames = await namesIn(this.#world, `${this.#podsDirectory}/${uid}/containers`);
+      const entryNames = await listFolder(this.#world, `${this.#podsDirectory}/${uid}/containers`);
       ids.push(...entryNames.map((name) => `${uid}_${name}`));
     }
     return ids;
@@ -100,7 +100,7 @@ export class Freezer {
   async #processesOf(containers: readonly string[]): Promise<ProcessReference[]> {
     const table = (await processTable()) ?? [];
     const namespaces = new Map(table.map(({ pid }) => [pid, namespacesOf(pid)]));
-    const rows = await Promise.all(containers.map((id) => this.#membersOf(id, table, namespaces)));
+    const rows = await Promise.all(containers.map((id) => this.#containerProcesses(id, table, namespaces)));
     const pids = rows
       .flat()
       .map(({ pid }) => pid)
@@ -113,7 +113,7 @@ export class Freezer {
    * Returns the processes to freeze. The shim and the monitors are excluded, so that a frozen container can
    * be killed and its exit recorded.
    */
-  async #membersOf(
+  async #containerProcesses(
     container: string,
     table: readonly ProcessRow[],
     namespaces: ReadonlyMap<number, string | undefined>,
@@ -129,14 +129,14 @@ export class Freezer {
     // Commands of `kubectl exec` and daemons need not descend from the container's init process. A privileged
     // container may have entered the machine's namespaces, whose other processes must not be frozen.
     const initNamespace = namespaces.get(init.pid);
-    const isPrivate =
+    const hasPrivateNamespace =
       initNamespace !== undefined &&
       initNamespace !== namespaces.get(shim.pid) &&
       initNamespace !== namespaces.get(1);
-    const inNamespace = table.filter(
-      ({ pid, parent }) => isPrivate && namespaces.get(pid) === initNamespace && parent !== shim.pid,
+    const namespaceMembers = table.filter(
+      ({ pid, parent }) => hasPrivateNamespace && namespaces.get(pid) === initNamespace && parent !== shim.pid,
     );
-    return processTreeOf(table, [init.pid, ...inNamespace.map(({ pid }) => pid)]);
+    return processTreeOf(table, [init.pid, ...namespaceMembers.map(({ pid }) => pid)]);
   }
 }
 

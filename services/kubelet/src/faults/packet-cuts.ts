@@ -1,20 +1,20 @@
 import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { RuntimeError } from '../runtime/cri.js';
-import { nodeNames } from '../runtime/namespace/records.js';
+import { nodeResourceNames } from '../runtime/namespace/records.js';
 import { systemPath } from '../runtime/namespace/shell.js';
 import { type Partition, type PartitionNode, partitionChains, parseDropCounts } from './cut-table.js';
 
 const counterRefreshMs = 2_000;
 
-const tableOf = (dataDirectory: string) => `inet ${nodeNames(dataDirectory).bridge}-cut`;
+const tableOf = (dataDirectory: string) => `inet ${nodeResourceNames(dataDirectory).bridge}-cut`;
 const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
 /**
  * Deletes the node's nftables table of injected network partitions. Idempotent. Rejects with RuntimeError.
  */
 export async function removeCuts(world: World, dataDirectory: string): Promise<void> {
-  await nft(world, deleteTableCommands(tableOf(dataDirectory)));
+  await runNft(world, deleteTableCommands(tableOf(dataDirectory)));
 }
 
 /**
@@ -44,7 +44,7 @@ export class PacketCuts {
   /** Returns why nftables cannot be used, or undefined. Changes no rule. */
   problem(): Promise<string | undefined> {
     const sample: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
-    return nft(this.#world, this.#buildCommands([sample]), ['--check']).then(
+    return runNft(this.#world, this.#buildCommands([sample]), ['--check']).then(
       () => undefined,
       (error: unknown) => `that needs nftables (${messageOf(error)})`,
     );
@@ -53,7 +53,7 @@ export class PacketCuts {
   async write(partitions: readonly Partition[]): Promise<void> {
     const commands = this.#buildCommands(partitions);
     if (commands === this.#written) return;
-    await nft(this.#world, commands);
+    await runNft(this.#world, commands);
     this.#written = commands;
     this.#earlierHits = new Map(partitions.map(({ id }) => [id, this.hits(id)]));
     this.#currentHits = new Map();
@@ -73,7 +73,7 @@ export class PacketCuts {
     if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {
-      this.#currentHits = parseDropCounts(await nft(this.#world, `list table ${this.#table}\n`));
+      this.#currentHits = parseDropCounts(await runNft(this.#world, `list table ${this.#table}\n`));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       // A firewall restart has removed the table. The next write restores it, or reports the error.
@@ -87,7 +87,7 @@ export class PacketCuts {
   }
 }
 
-function nft(world: World, commands: string, flags: readonly string[] = []): Promise<string> {
+function runNft(world: World, commands: string, flags: readonly string[] = []): Promise<string> {
   return runTool(world, ['nft', ...flags, '-f', '-'], commands);
 }
 

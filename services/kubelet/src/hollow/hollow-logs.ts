@@ -1,6 +1,6 @@
 import { noBytes, type StreamHandler, WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
-import { type LogEntry, logTime } from '../log/entry.js';
+import { type LogEntry, formatLogTime } from '../log/entry.js';
 import type { PodManager } from '../pod/manager.js';
 import type { SimulatedLogLine, SimulatedRuntime } from '../runtime/hollow/contract.js';
 import { followPollMs, LogFormatter, parseLogOptions, selectRun } from '../streaming/logs.js';
@@ -22,16 +22,16 @@ export function createHollowLogHandler(world: World, nodeOf: NodeLookup): Stream
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
     const formatter = new LogFormatter(options);
     let remainingBytes = options.limitBytes;
-    let nextLine: number | undefined;
+    let nextLineNumber: number | undefined;
     while (!signal.aborted) {
       // Read the state first, so that the last read includes everything written before the container exited.
       const hasExited = (await runtime.ContainerStatus(containerRun.id))?.state !== 'CONTAINER_RUNNING';
       const { dropped, lines } = runtime.logOf(containerRun.id);
-      nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
+      nextLineNumber ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = formatter
-        .format(lines.slice(Math.max(0, nextLine - dropped)).map(toLogEntry))
+        .format(lines.slice(Math.max(0, nextLineNumber - dropped)).map(toLogEntry))
         .subarray(0, remainingBytes);
-      nextLine = dropped + lines.length;
+      nextLineNumber = dropped + lines.length;
       remainingBytes -= payload.length;
       if (payload.length > 0) stream.send({ head: {}, payload });
       if (!options.follow || hasExited || remainingBytes <= 0) return;
@@ -42,5 +42,5 @@ export function createHollowLogHandler(world: World, nodeOf: NodeLookup): Stream
 }
 
 function toLogEntry({ timeMs, stream, text }: SimulatedLogLine): LogEntry {
-  return { time: logTime(timeMs), stream, content: Buffer.from(`${text}\n`), endsLine: true };
+  return { time: formatLogTime(timeMs), stream, content: Buffer.from(`${text}\n`), endsLine: true };
 }

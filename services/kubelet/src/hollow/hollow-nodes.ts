@@ -77,7 +77,7 @@ export class HollowNodes {
     this.#informer = new Informer<Node>(client, nodeKind, { world, log, ...selector });
     this.#informer.addHandlers({
       changed: (node) => {
-        if (this.#nodeNames.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isUnresponsive(node))
+        if (this.#nodeNames.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isHeartbeatStopped(node))
           this.#enqueue(() => this.#reportStatus(node.metadata.name));
       },
       deleted: ({ metadata: { name } }) => {
@@ -163,7 +163,7 @@ export class HollowNodes {
     const { wheel } = this.#options;
     if (this.#deletedNodes.has(name)) return;
     const node = this.#informer.get(name);
-    if (node === undefined || isUnresponsive(node)) {
+    if (node === undefined || isHeartbeatStopped(node)) {
       wheel.schedule(renewMs, () => this.#runHeartbeat(name));
       return;
     }
@@ -175,7 +175,7 @@ export class HollowNodes {
 
   #reportStatusPeriodically(name: string): void {
     if (this.#deletedNodes.has(name)) return;
-    if (!isUnresponsive(this.#informer.get(name))) this.#enqueue(() => this.#reportStatus(name));
+    if (!isHeartbeatStopped(this.#informer.get(name))) this.#enqueue(() => this.#reportStatus(name));
     this.#options.wheel.schedule(statusMs, () => this.#reportStatusPeriodically(name));
   }
 
@@ -223,7 +223,7 @@ export class HollowNodes {
   }
 }
 
-function isUnresponsive(node: Node | undefined): boolean {
+function isHeartbeatStopped(node: Node | undefined): boolean {
   return node?.metadata.annotations?.[`${hollowDomain}/heartbeat`] === 'stop';
 }
 
@@ -244,7 +244,7 @@ function buildNodeStatus(
     const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
   };
-  const noPressure = (type: string, reason: string, message: string) =>
+  const noPressureCondition = (type: string, reason: string, message: string) =>
     buildCondition(type, 'False', reason, message);
   return {
     addresses: [
@@ -267,9 +267,9 @@ function buildNodeStatus(
       operatingSystem: 'linux',
     },
     conditions: [
-      noPressure('MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
-      noPressure('DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
-      noPressure('PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
+      noPressureCondition('MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
+      noPressureCondition('DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
+      noPressureCondition('PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
       buildCondition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),
     ],
   };

@@ -152,8 +152,8 @@ export class HollowPods {
     for (const node of [...nodes]) {
       const pod = this.nodeOf(key) === node ? this.#podInformer.get(key) : undefined;
       const waitMs = pod === undefined ? 0 : this.#remainingStartDelayMs(pod, node.runtime);
-      const nextMs = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
-      if (pod !== undefined) requeueMs = nextMs;
+      const nextDelayMs = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
+      if (pod !== undefined) requeueMs = nextDelayMs;
       else if (this.nodeOf(key) !== node) nodes.delete(node);
     }
     if (nodes.size === 0) this.#nodesByPod.delete(key);

@@ -24,7 +24,7 @@ const rulesMax = 200;
 const patternLengthMax = 512;
 const logLengthMax = 4_096;
 
-interface Match {
+interface RuleMatch {
   readonly namespace?: string;
   readonly name?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ interface Match {
 }
 
 export interface ParsedRule {
-  readonly match: Match;
+  readonly match: RuleMatch;
   /** The settings by annotation key, without the domain prefix. */
   readonly settings: Annotations;
 }
@@ -64,7 +64,7 @@ const textUpTo = (max: number): FieldType => ({
   accepts: (value) => typeof value === 'string' && value.length <= max,
 });
 
-const matchFields: Readonly<Record<keyof Match, FieldType>> = {
+const matchFields: Readonly<Record<keyof RuleMatch, FieldType>> = {
   namespace: textUpTo(patternLengthMax),
   name: textUpTo(patternLengthMax),
   labels: {
@@ -166,13 +166,13 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
 }
 
 function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[]): Annotations {
-  const merged: Record<string, string> = {};
+  const mergedSettings: Record<string, string> = {};
   for (const { match, settings } of rules)
     if (matchesGlob(match.container, name) && matchesGlob(match.image, image))
-      Object.assign(merged, settings);
+      Object.assign(mergedSettings, settings);
   // The annotation `exit-code` alone does not make a long-running container exit, so add a duration.
-  if (merged['exit-code'] !== undefined && merged.failures === undefined) merged['run-duration'] ??= '1s';
-  return merged;
+  if (mergedSettings['exit-code'] !== undefined && mergedSettings.failures === undefined) mergedSettings['run-duration'] ??= '1s';
+  return mergedSettings;
 }
 
 /**
@@ -181,11 +181,11 @@ function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[
  */
 function matchesGlob(pattern: string | undefined, text: string): boolean {
   if (pattern === undefined) return true;
-  const [firstPart = '', ...middle] = pattern.split('*');
-  const lastPart = middle.pop();
+  const [firstPart = '', ...middleParts] = pattern.split('*');
+  const lastPart = middleParts.pop();
   if (lastPart === undefined) return text === firstPart;
   let position = firstPart.length;
-  for (const part of middle) {
+  for (const part of middleParts) {
     const partIndex = text.indexOf(part, position);
     if (partIndex < 0) return false;
     position = partIndex + part.length;

@@ -1,7 +1,7 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import {
-  type MayChange,
+  type MaybeLive,
   noBytes,
   type StreamHandler,
   serveWire,
@@ -13,7 +13,7 @@ import { Backoff } from '../pod/containers/backoff.js';
 import { RuntimeError } from '../runtime/cri.js';
 import { noProcessMessage } from '../runtime/hollow/runtime.js';
 import { TimingWheel } from '../runtime/hollow/timing-wheel.js';
-import { kubeletPage } from '../streaming/pages.js';
+import { httpEndpointHandler } from '../streaming/pages.js';
 import { serveSession } from '../streaming/session.js';
 import { boundedTransport } from './bounded-transport.js';
 import { createHollowLogHandler } from './hollow-logs.js';
@@ -28,7 +28,7 @@ import { requireApiserver } from './only-apiservers.js';
 const podRequestsMax = 48;
 
 export interface HollowKubeletConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly nodes: number;
   readonly nodeIp: string;
   readonly capacity: HollowNodesOptions['capacity'];
@@ -116,7 +116,7 @@ function createHollowService(world: World, pods: HollowPods): WireService {
   };
   return {
     unary: {
-      'kubelet.page': kubeletPage(() => pods.pods()),
+      'kubelet.page': httpEndpointHandler(() => pods.pods()),
       'kubelet.stats': () => ({ head: pods.usage(), payload: noBytes }),
     },
     stream: {

@@ -36,7 +36,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 const lineEnd = Uint8Array.of(newline);
 
-export function logTime(timeMs: number): string {
+export function formatLogTime(timeMs: number): string {
   return new Date(timeMs).toISOString().replace('Z', '000000Z');
 }
 
@@ -66,8 +66,8 @@ function normalizeTime(time: string): string {
   if (time.length === timeLength && time.endsWith('Z')) return time;
   const [, seconds = '', fraction = '', zone = 'Z'] =
     /^([^.]*?)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/.exec(time) ?? [];
-  const inUtc = zone === 'Z' ? seconds : new Date(`${seconds}${zone}`).toISOString().slice(0, seconds.length);
-  return `${inUtc}.${fraction.padEnd(9, '0')}Z`;
+  const utcSeconds = zone === 'Z' ? seconds : new Date(`${seconds}${zone}`).toISOString().slice(0, seconds.length);
+  return `${utcSeconds}.${fraction.padEnd(9, '0')}Z`;
 }
 
 /** Parses the complete entries at the beginning of `data`, and returns their total size. */
@@ -114,14 +114,14 @@ export function tailOffset(
   isNewestFile: boolean,
 ): { readonly offset: number; readonly remainingLines: number | undefined } {
   let remainingLines = count;
-  let isLast = isNewestFile;
+  let isLastEntry = isNewestFile;
   for (let end = data.length; end > 0; ) {
     const start = end < 2 ? 0 : data.lastIndexOf(newline, end - 2) + 1;
-    if (isLast || data[timeEndOf(data, start) + tagAt] === fullLineTag) {
+    if (isLastEntry || data[timeEndOf(data, start) + tagAt] === fullLineTag) {
       if (remainingLines === 0) return { offset: end, remainingLines: undefined };
       remainingLines -= 1;
     }
-    isLast = false;
+    isLastEntry = false;
     end = start;
   }
   return { offset: 0, remainingLines };

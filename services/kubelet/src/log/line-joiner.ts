@@ -61,14 +61,14 @@ export class LineJoiner {
 
   /** Resumes from a saved `position`, or starts at the beginning of the log. */
   constructor(position = '') {
-    const [lineCount = 0, outPart = 0, out = 0, errPart = 0, errOffset = 0] = position.split('-').map(Number);
+    const [lineCount = 0, outPart = 0, outOffset = 0, errPart = 0, errOffset = 0] = position.split('-').map(Number);
     const [o = '', e = ''] = position
       .split('-')
       .slice(5)
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
     this.#carriedBytes = { o, e };
     this.#lineCount = lineCount;
-    this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: errOffset } };
+    this.#resumed = { o: { part: outPart, offset: outOffset }, e: { part: errPart, offset: errOffset } };
     this.readOffset = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
   }
 
@@ -133,10 +133,10 @@ export class LineJoiner {
     this.flush();
     this.#carriedBytes = { o: '', e: '' };
     // Without a count, at least one line is missed.
-    const missed = lines === undefined ? 1 : Math.max(0, lines - this.#lineCount);
-    this.#lineCount += missed;
+    const missedLines = lines === undefined ? 1 : Math.max(0, lines - this.#lineCount);
+    this.#lineCount += missedLines;
     this.readOffset = { part, offset: 0 };
-    return missed;
+    return missedLines;
   }
 
   /** Returns the lines that have been finished since the last call. */

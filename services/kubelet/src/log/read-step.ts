@@ -32,7 +32,7 @@ export async function readLogChunk(
   }
   // A runtime may append to a file after the next file was created. So a file counts as complete only when
   // the next file has data or has itself been rotated.
-  const isComplete =
+  const isPartComplete =
     nextPart !== undefined &&
     (partAfterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${nextPart}`))) !== 0);
   const file = await unlessAbsent(disk.open(`${logPath}/${part}`));
@@ -40,12 +40,12 @@ export async function readLogChunk(
   try {
     const remainingBytes = Math.max(0, (await file.size()) - offset);
     const data = await file.read(offset, Math.min(remainingBytes, chunkBytesMax));
-    const isLast = remainingBytes <= chunkBytesMax;
+    const isLastChunk = remainingBytes <= chunkBytesMax;
     // Include an unterminated entry only if it ends a complete file, or fills the whole chunk and would stall
     // the reader.
-    joiner.read(data, Math.floor(clock.nowMs()), isLast ? isComplete : !data.includes(newline));
-    if (isLast && isComplete) joiner.readOffset = { part: nextPart, offset: 0 };
-    return { isAtEnd: isLast && !isComplete, dropped: 0 };
+    joiner.read(data, Math.floor(clock.nowMs()), isLastChunk ? isPartComplete : !data.includes(newline));
+    if (isLastChunk && isPartComplete) joiner.readOffset = { part: nextPart, offset: 0 };
+    return { isAtEnd: isLastChunk && !isPartComplete, dropped: 0 };
   } finally {
     await file.close();
   }

@@ -22,12 +22,12 @@ export class LogReader {
     for (;;) {
       const entries = await this.#readEntries();
       if (entries.length > 0) return entries;
-      const later = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
-      if (later === undefined) return [];
+      const nextPart = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
+      if (nextPart === undefined) return [];
       // Read the current file once more: it may have grown just before the log was rotated.
       const lateEntries = await this.#readEntries();
       if (lateEntries.length > 0) return lateEntries;
-      await this.#openPart(later, 0);
+      await this.#openPart(nextPart, 0);
     }
   }
 
@@ -71,7 +71,7 @@ export class LogReader {
 }
 
 /** Returns the end of a container's log as text, with at most `linesMax` lines. */
-export async function logTail(
+export async function readLogTail(
   world: Pick<World, 'disk'>,
   logPath: string,
   linesMax: number,

@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { Socket } from 'node:net';
 import { codeOf } from '@kubelab/world/helpers';
-import { countLines, encodeEntries, type LogStream, logTime } from './entry.js';
+import { countLines, encodeEntries, type LogStream, formatLogTime } from './entry.js';
 import { decodeRemovedParts, encodeRemovedParts, removedPartsPath } from './removed-parts.js';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
@@ -153,9 +153,9 @@ export class LogWriter {
     try {
       for (const stream of streams) {
         const path = `${directory}/${stream}`;
-        const ino = statSync(path, { throwIfNoEntry: false })?.ino;
-        if (ino === undefined || this.#openPipeKeys.has(`${path} ${ino}`)) continue;
-        pipes.push({ stream, path, key: `${path} ${ino}`, fd: openSync(path, O_RDONLY | O_NONBLOCK) });
+        const inode = statSync(path, { throwIfNoEntry: false })?.ino;
+        if (inode === undefined || this.#openPipeKeys.has(`${path} ${inode}`)) continue;
+        pipes.push({ stream, path, key: `${path} ${inode}`, fd: openSync(path, O_RDONLY | O_NONBLOCK) });
         // Linux reports EOF on a pipe only after it has had a writer. The container may be gone, so open the
         // pipe for writing once here.
         closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
@@ -165,7 +165,7 @@ export class LogWriter {
       this.#copyToLog(pipes, new RotatingLog(`${directory}/log`));
     } catch (error) {
       for (const { fd } of pipes) closeSync(fd);
-      if (!isAbsent(error)) throw error; // The container was removed in the meantime.
+      if (!isNotFoundError(error)) throw error; // The container was removed in the meantime.
     }
   }
 
@@ -177,8 +177,8 @@ export class LogWriter {
       socket.on('data', (chunk: Buffer) => appendOutput(log, stream, chunk));
       socket.on('error', () => socket.destroy());
       socket.on('close', () => {
-        const ino = statSync(path, { throwIfNoEntry: false })?.ino;
-        if (key === `${path} ${ino}`) rmSync(path, { force: true });
+        const inode = statSync(path, { throwIfNoEntry: false })?.ino;
+        if (key === `${path} ${inode}`) rmSync(path, { force: true });
         this.#openPipeKeys.delete(key);
         openPipeCount -= 1;
         if (openPipeCount === 0) log.close();
@@ -187,7 +187,7 @@ export class LogWriter {
   }
 }
 
-function isAbsent(error: unknown): boolean {
+function isNotFoundError(error: unknown): boolean {
   return codeOf(error) === 'ENOENT';
 }
 
@@ -197,7 +197,7 @@ function isAbsent(error: unknown): boolean {
  */
 function appendOutput(log: RotatingLog, stream: LogStream, chunk: Buffer): void {
   try {
-    log.append(encodeEntries(stream, logTime(Date.now()), chunk));
+    log.append(encodeEntries(stream, formatLogTime(Date.now()), chunk));
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;
     process.stderr.write(`${error.message}\n`);

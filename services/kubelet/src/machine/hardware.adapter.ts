@@ -1,5 +1,5 @@
 import { readFile, realpath, statfs } from 'node:fs/promises';
-import { isWithin, mountTable } from './mount-table.adapter.js';
+import { isWithin, readMountTable } from './mount-table.adapter.js';
 
 /**
  * The facts about this machine that cAdvisor reports. A field is undefined if the system does not provide it.
@@ -23,7 +23,7 @@ export async function readHardware(dataDirectory: string): Promise<Hardware> {
   ];
   const swap = /^SwapTotal: +(\d+) kB$/m.exec(await readOrEmpty('/proc/meminfo'))?.[1];
   const [directory, { blocks, bsize }] = await Promise.all([realpath(dataDirectory), statfs(dataDirectory)]);
-  const mounts = process.platform === 'linux' ? await mountTable() : [];
+  const mounts = process.platform === 'linux' ? await readMountTable() : [];
   const enclosingMounts = mounts.filter(({ path }) => isWithin(directory, path));
   const device = enclosingMounts.sort((a, b) => a.path.length - b.path.length).at(-1)?.source ?? '';
   return {

@@ -20,9 +20,9 @@ export function closeInheritedDescriptors(): void {
 /** Returns undefined if the descriptor is already closed, like the one that readdirSync() used. */
 function readDescriptorFlags(descriptor: number): number | undefined {
   try {
-    const [, octal = ''] =
+    const [, octalFlags = ''] =
       /^flags:\s+(\d+)$/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? [];
-    return Number.parseInt(octal, 8);
+    return Number.parseInt(octalFlags, 8);
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return undefined;
     throw error;

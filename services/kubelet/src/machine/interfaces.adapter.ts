@@ -10,7 +10,7 @@ export interface Traffic {
   readonly dropped?: number;
 }
 
-export interface InterfaceUse {
+export interface InterfaceStats {
   readonly name: string;
   readonly received: Traffic;
   readonly sent: Traffic;
@@ -20,7 +20,7 @@ export interface InterfaceUse {
  * Returns the interfaces of a process's network namespace that have had traffic, without `lo`. Returns
  * undefined if the process has exited, or the system is not Linux.
  */
-export function readInterfaces(pid: number | 'self'): InterfaceUse[] | undefined {
+export function readInterfaces(pid: number | 'self'): InterfaceStats[] | undefined {
   try {
     return parseInterfaces(readFileSync(`/proc/${pid}/net/dev`, 'utf8'));
   } catch (error) {
@@ -33,7 +33,7 @@ export function readInterfaces(pid: number | 'self'): InterfaceUse[] | undefined
  * Each line of proc_pid_net(5) has eight columns for each direction. The kernel adds unused tunnel devices to
  * each namespace, so interfaces without traffic are skipped, except for `eth0`.
  */
-export function parseInterfaces(text: string): InterfaceUse[] {
+export function parseInterfaces(text: string): InterfaceStats[] {
   const interfaces = [...text.matchAll(/^ *([^\s:]+): *([\d ]+)$/gm)].map(([, name = '', columns = '']) => {
     const counters = columns.split(/ +/).map(Number);
     const traffic = (firstColumn: number): Traffic => {
@@ -48,7 +48,7 @@ export function parseInterfaces(text: string): InterfaceUse[] {
 }
 
 /** Returns a function that measures the interface with this address. */
-export function interfaceStatsReader(address: string): () => InterfaceUse | undefined {
+export function createInterfaceStatsReader(address: string): () => InterfaceStats | undefined {
   const hasAddress = ([, addresses]: [string, { address: string }[] | undefined]) =>
     addresses?.some((entry) => entry.address === address);
   const [interfaceName] = Object.entries(networkInterfaces()).find(hasAddress) ?? [];

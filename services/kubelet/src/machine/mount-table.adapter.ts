@@ -11,7 +11,7 @@ export interface MountEntry {
 }
 
 /** Returns the mounts that this process sees. If a path has several mounts, the last mount is on top. */
-export async function mountTable(): Promise<MountEntry[]> {
+export async function readMountTable(): Promise<MountEntry[]> {
   const lines = (await readFile('/proc/self/mountinfo', 'utf8')).trim().split('\n');
   return lines.map((line) => {
     const [path = '', options = ''] = line.split(' ').slice(4);
@@ -31,7 +31,7 @@ export const isWithin = (path: string, folder: string): boolean =>
  * Returns the options that a read-only bind mount of the path has to repeat, because a user namespace may not
  * drop them (mount_namespaces(7)). Returns an empty list if the path does not exist.
  */
-export async function lockedOptions(table: readonly MountEntry[], path: string): Promise<string[]> {
+export async function findLockedOptions(table: readonly MountEntry[], path: string): Promise<string[]> {
   const real = await realpath(path).catch((error) => {
     if (codeOf(error) !== 'ENOENT') throw error;
   });

@@ -16,7 +16,7 @@ export const userIdCount = (): number => mappedIdCount(readMap());
 export const groupIdCount = (): number => mappedIdCount(readMap('gid_map'));
 
 /** Returns the mappings of user and group IDs, as the kernel prints them. */
-export const idMaps = (): string[] => [readMap(), readMap('gid_map')];
+export const readIdMaps = (): string[] => [readMap(), readMap('gid_map')];
 
 /** Whether this process is root only in a user namespace, as in a rootless cluster. */
 export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;

@@ -56,7 +56,7 @@ const memoryRequestOf = (pod: Pod) =>
     (sum, container) => sum + quantityValue(container.resources?.requests?.memory),
     0,
   );
-const memoryOf = ({ use }: Candidate) => totalUsage(use.containers).memoryBytes;
+const memoryUsageOf = ({ use }: Candidate) => totalUsage(use.containers).memoryBytes;
 
 /**
  * Sorts pods in the order in which they are evicted for memory: pods that use more than they requested come
@@ -64,7 +64,7 @@ const memoryOf = ({ use }: Candidate) => totalUsage(use.containers).memoryBytes;
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/).
  */
 export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
-  const excessBytesOf = (candidate: Candidate) => memoryOf(candidate) - memoryRequestOf(candidate.pod);
+  const excessBytesOf = (candidate: Candidate) => memoryUsageOf(candidate) - memoryRequestOf(candidate.pod);
   const priority = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
   return candidates
     .filter(({ pod }) => !isCritical(pod))
@@ -88,7 +88,7 @@ export function evictionMessage(threshold: Threshold, availableBytes: number, ca
   const resource = threshold.signal === 'memory.available' ? 'memory' : 'ephemeral-storage';
   const summary = `The node was low on resource: ${resource}. Threshold quantity: ${threshold.text}, available: ${formatKi(availableBytes)}. `;
   if (resource !== 'memory') return summary;
-  const overRequest = (candidate.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
+  const overRequestMessages = (candidate.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
     const used = candidate.use.containers.find((use) => use.name === name)?.memoryBytes ?? 0;
     const request = resources?.requests?.memory ?? '0';
     if (used <= quantityValue(request)) return [];
@@ -96,7 +96,7 @@ export function evictionMessage(threshold: Threshold, availableBytes: number, ca
       `Container ${name} was using ${formatKi(used)}, request is ${request}, has larger consumption of memory. `,
     ];
   });
-  return summary + overRequest.join('');
+  return summary + overRequestMessages.join('');
 }
 
 const formatKi = (availableBytes: number) => `${Math.floor(availableBytes / 1024)}Ki`;

@@ -8,16 +8,16 @@ import { shutdownMessages } from '../pod/status/shutdown-messages.js';
 import type { OpenRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
 import { nodeLabels } from './labels.js';
-import type { NodeTraits } from './node-flags.js';
+import type { NodeOverrides } from './node-flags.js';
 import { measurePressure } from './pressure.js';
 
 /** Returns the node's capacity: the whole machine, and the whole disk that holds `dataDirectory`. */
 export function capacityOf(machine: Machine, dataDirectory: string): Record<string, string> {
-  const inKi = (bytes: number) => `${Math.floor(bytes / 1024)}Ki`;
+  const formatKi = (bytes: number) => `${Math.floor(bytes / 1024)}Ki`;
   return {
     cpu: String(machine.cpus),
-    memory: inKi(machine.memoryBytes),
-    'ephemeral-storage': inKi(readDiskSize(dataDirectory)),
+    memory: formatKi(machine.memoryBytes),
+    'ephemeral-storage': formatKi(readDiskSize(dataDirectory)),
     pods: '110',
   };
 }
@@ -38,7 +38,7 @@ export interface HeartbeatOptions {
   readonly machine: Machine;
   readonly capacity: Readonly<Record<string, string>>;
   /** The labels and taints are applied only when the Node is created. */
-  readonly traits?: NodeTraits | undefined;
+  readonly traits?: NodeOverrides | undefined;
   /** The node reports pressure when a resource falls below its threshold. */
   readonly thresholds: readonly Threshold[];
   readonly runtimeInfo: Omit<OpenRuntime, 'runtime'>;
@@ -154,7 +154,7 @@ export class Heartbeat {
     const { world, client, nodeName, nodeIp, nodeIpv6, kubeletPort, machine, capacity } = this.#options;
     const now = timestamp(world.clock.nowMs());
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
-    const measured = await measurePressure(world, { dataDirectory, use: readMachineUsage(), thresholds });
+    const pressureConditions = await measurePressure(world, { dataDirectory, use: readMachineUsage(), thresholds });
     const buildCondition = (type: string, status: string, reason: string, message: string) => {
       const previousCondition = node.status?.conditions?.find((existing) => existing.type === type);
       const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
@@ -184,7 +184,7 @@ export class Heartbeat {
         operatingSystem: machine.os,
       },
       conditions: [
-        ...[...measured, ...runtimeInfo.conditions].map(({ type, status, reason, message }) =>
+        ...[...pressureConditions, ...runtimeInfo.conditions].map(({ type, status, reason, message }) =>
           buildCondition(type, status, reason, message),
         ),
         this.#shuttingDown

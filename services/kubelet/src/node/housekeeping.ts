@@ -36,8 +36,8 @@ export interface HousekeepingDependencies {
 export class Housekeeping {
   readonly #dependencies: HousekeepingDependencies;
   readonly #evictionManager: EvictionManager;
-  readonly #localStorage: LocalStorageManager;
-  readonly #images: ImageCollector;
+  readonly #localStorageManager: LocalStorageManager;
+  readonly #imageCollector: ImageCollector;
   #timers: readonly Timer[] = [];
   #isChecking = false;
 
@@ -45,12 +45,12 @@ export class Housekeeping {
     const { world, log, pods, runtime } = dependencies;
     this.#dependencies = dependencies;
     this.#evictionManager = createEvictionManager(dependencies);
-    this.#images = new ImageCollector(dependencies);
-    this.#localStorage = new LocalStorageManager({
+    this.#imageCollector = new ImageCollector(dependencies);
+    this.#localStorageManager = new LocalStorageManager({
       world,
       log,
       listPods: () => pods.pods(),
-      measure: (pod) => measureLocalStorage(world, runtime, pod),
+      measureUsage: (pod) => measureLocalStorage(world, runtime, pod),
       evict: (pod, { message, signal }) => {
         dependencies.metrics.evictions.add({ eviction_signal: signal });
         pods.manager.evict(pod, message);
@@ -61,8 +61,8 @@ export class Housekeeping {
   start(): void {
     const { world, log, runtime } = this.#dependencies;
     this.#evictionManager.start();
-    this.#localStorage.start();
-    this.#images.start();
+    this.#localStorageManager.start();
+    this.#imageCollector.start();
     this.#timers = [
       world.timers.setInterval(() => {
         if (this.#isChecking) return; // On a busy machine a check may take longer than the interval.
@@ -80,8 +80,8 @@ export class Housekeeping {
 
   stop(): void {
     this.#evictionManager.stop();
-    this.#localStorage.stop();
-    this.#images.stop();
+    this.#localStorageManager.stop();
+    this.#imageCollector.stop();
     for (const timer of this.#timers) timer.cancel();
   }
 }

@@ -56,7 +56,7 @@ export class ImageCollector {
     const { world, runtime, dataDirectory, imageGc = imageGcDefaults } = this.#dependencies;
     const usedPercent = async () =>
       100 * (1 - (await world.disk.freeBytes(dataDirectory)) / readDiskSize(dataDirectory));
-    const isFull = (await usedPercent()) >= imageGc.highPercent;
-    await runtime.CollectImages?.(async () => isFull && (await usedPercent()) > imageGc.lowPercent);
+    const isAboveHighThreshold = (await usedPercent()) >= imageGc.highPercent;
+    await runtime.CollectImages?.(async () => isAboveHighThreshold && (await usedPercent()) > imageGc.lowPercent);
   }
 }

@@ -17,8 +17,8 @@ export interface LocalStorageUsage {
 
 /** Reports whether the pod has any limit on local storage. Other pods need not be measured. */
 export function hasLocalLimits({ spec }: Pod): boolean {
-  const limited = (spec?.volumes ?? []).some(({ emptyDir }) => quantityValue(emptyDir?.sizeLimit) > 0);
-  return limited || spec === undefined || podResources(spec, 'limits')['ephemeral-storage'] !== undefined;
+  const hasSizeLimit = (spec?.volumes ?? []).some(({ emptyDir }) => quantityValue(emptyDir?.sizeLimit) > 0);
+  return hasSizeLimit || spec === undefined || podResources(spec, 'limits')['ephemeral-storage'] !== undefined;
 }
 
 export interface ExceededLimit {
@@ -31,7 +31,7 @@ export interface ExceededLimit {
  * Returns the limit that the pod exceeds, with Kubernetes' eviction message, or undefined if the pod is
  * within all limits.
  */
-export function localStorageProblem({ spec }: Pod, use: LocalStorageUsage): ExceededLimit | undefined {
+export function findExceededLimit({ spec }: Pod, use: LocalStorageUsage): ExceededLimit | undefined {
   for (const { name, emptyDir } of spec?.volumes ?? []) {
     const limit = quantityValue(emptyDir?.sizeLimit);
     if (limit > 0 && (use.volumes.get(name) ?? 0) > limit)
@@ -61,7 +61,7 @@ export interface LocalStorageDependencies {
   readonly world: World;
   readonly log: Logger;
   readonly listPods: () => readonly Pod[];
-  readonly measure: (pod: Pod) => Promise<LocalStorageUsage>;
+  readonly measureUsage: (pod: Pod) => Promise<LocalStorageUsage>;
   readonly evict: (pod: Pod, problem: ExceededLimit) => void;
 }
 
@@ -89,10 +89,10 @@ export class LocalStorageManager {
   async #enforceLimits(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    const { listPods, measure, evict, log } = this.#dependencies;
+    const { listPods, measureUsage, evict, log } = this.#dependencies;
     try {
       for (const pod of listPods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
-        const problem = localStorageProblem(pod, await measure(pod));
+        const problem = findExceededLimit(pod, await measureUsage(pod));
         if (problem === undefined) continue;
         log.warn({ pod: pod.metadata.name, ...problem }, 'a pod is evicted');
         evict(pod, problem);

@@ -1,7 +1,7 @@
 import { TableWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
-import { masquerade, type PodNetwork } from '../runtime/namespace/network/pod-network.js';
+import { ensureMasqueradeRule, type PodNetwork } from '../runtime/namespace/network/pod-network.js';
 
 const retryMs = 10_000;
 
@@ -40,7 +40,7 @@ export class MasqueradeReconciler {
   async #writeRule(): Promise<void> {
     const { world, log, network } = this.#options;
     try {
-      const table = await masquerade(world, network);
+      const table = await ensureMasqueradeRule(world, network);
       if (table !== undefined) this.#watch.watch(table, () => this.start());
     } catch (error) {
       log.warn({ error }, 'the rule with which pods reach other networks could not be written');

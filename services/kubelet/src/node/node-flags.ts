@@ -23,14 +23,14 @@ export const nodeFlags = {
 } as const;
 
 /** Extra labels and taints for the Node, and capacity values that replace those of the machine. */
-export interface NodeTraits {
+export interface NodeOverrides {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly NodeTaint[];
   readonly capacity: Readonly<Record<string, string>>;
 }
 
 /** Throws FlagError if a label, taint or quantity is malformed. */
-export function readNodeFlags(flags: Flags<typeof nodeFlags>): NodeTraits {
+export function readNodeFlags(flags: Flags<typeof nodeFlags>): NodeOverrides {
   const labels = flags['node-labels'].map((text): [string, string] => {
     const [, key, value] = /^([^=]+)=(.*)$/.exec(text) ?? [];
     if (key === undefined || value === undefined)

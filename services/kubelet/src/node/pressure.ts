@@ -22,13 +22,13 @@ export async function measurePressure(
   },
 ): Promise<Pressure[]> {
   const { availableMemoryBytes, processes, processesMax } = dependencies.use;
-  const minimum = (signal: Signal) =>
+  const thresholdBytesOf = (signal: Signal) =>
     dependencies.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
   const freeBytes = await readFreeDiskBytes(world, dependencies.dataDirectory);
   const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
-    pressure('MemoryPressure', availableMemoryBytes < minimum('memory.available')),
-    pressure('DiskPressure', freeBytes === undefined ? undefined : freeBytes < minimum('nodefs.available')),
+    pressure('MemoryPressure', availableMemoryBytes < thresholdBytesOf('memory.available')),
+    pressure('DiskPressure', freeBytes === undefined ? undefined : freeBytes < thresholdBytesOf('nodefs.available')),
     pressure('PIDPressure', share === undefined ? undefined : share > processesShareMax),
   ];
 }

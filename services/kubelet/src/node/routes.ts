@@ -40,9 +40,9 @@ export class NodeRoutes {
    * The routes that were set. They are needed for removal, because a Node that was deleted or
    * changed no longer has the old CIDR.
    */
-  readonly #installed = new Map<string, Route>();
+  readonly #installedRoutes = new Map<string, Route>();
   /** The nodes whose routes were set, but are no longer in the kernel. */
-  readonly #lost = new Set<string>();
+  readonly #nodesMissingRoutes = new Set<string>();
   #timer: Timer | undefined;
 
   constructor(options: NodeRoutesOptions) {
@@ -70,18 +70,18 @@ export class NodeRoutes {
     this.#timer?.cancel();
     const { world, log, sharedRange } = this.#options;
     if (sharedRange === undefined) return;
-    for (const { cidr } of this.#installed.values())
+    for (const { cidr } of this.#installedRoutes.values())
       await removeRoute(world, cidr).catch((error: unknown) =>
         log.warn({ error, cidr }, 'a route could not be removed'),
       );
   }
 
   async #requeueMissingRoutes(): Promise<void> {
-    const installedRoutes = [...this.#installed];
+    const installedRoutes = [...this.#installedRoutes];
     const present = parseRoutes((await readText(this.#options.world, '/proc/net/route')) ?? '');
     for (const [name, { cidr, via }] of installedRoutes) {
       if (present.some((route) => route.cidr === cidr && route.via === via)) continue;
-      this.#lost.add(name);
+      this.#nodesMissingRoutes.add(name);
       this.#queue.add(name);
     }
   }
@@ -93,18 +93,18 @@ export class NodeRoutes {
     const node = this.#nodeInformer.get(name);
     const desiredRoute =
       sharedRange === undefined || isForeignNodeIn(node, sharedRange) ? routeOf(node) : undefined;
-    const installedRoute = this.#installed.get(name);
-    const isSame = desiredRoute?.cidr === installedRoute?.cidr && desiredRoute?.via === installedRoute?.via;
-    if (isSame && !this.#lost.has(name)) return undefined;
+    const installedRoute = this.#installedRoutes.get(name);
+    const isUnchanged = desiredRoute?.cidr === installedRoute?.cidr && desiredRoute?.via === installedRoute?.via;
+    if (isUnchanged && !this.#nodesMissingRoutes.has(name)) return undefined;
     if (installedRoute !== undefined && installedRoute.cidr !== desiredRoute?.cidr) {
       await removeRoute(world, installedRoute.cidr);
-      this.#installed.delete(name);
-      this.#lost.delete(name);
+      this.#installedRoutes.delete(name);
+      this.#nodesMissingRoutes.delete(name);
     }
     if (desiredRoute === undefined) return undefined;
     await runIp(world, ['route', 'replace', desiredRoute.cidr, 'via', desiredRoute.via]);
-    this.#installed.set(name, desiredRoute);
-    this.#lost.delete(name);
+    this.#installedRoutes.set(name, desiredRoute);
+    this.#nodesMissingRoutes.delete(name);
     return undefined;
   }
 }
@@ -114,11 +114,11 @@ function parseRoutes(table: string): Route[] {
   const bytesOf = (hex = '') => [...Buffer.from(hex, 'hex')].reverse();
   return table.split('\n').map((line) => {
     const [, destination, gateway, , , , , mask] = line.split('\t');
-    const length = bytesOf(mask)
+    const prefixLength = bytesOf(mask)
       .map((byte) => byte.toString(2))
       .join('')
       .replaceAll('0', '').length;
-    return { cidr: `${bytesOf(destination).join('.')}/${length}`, via: bytesOf(gateway).join('.') };
+    return { cidr: `${bytesOf(destination).join('.')}/${prefixLength}`, via: bytesOf(gateway).join('.') };
   });
 }
 
@@ -132,9 +132,9 @@ async function removeRoute(world: World, cidr: string): Promise<void> {
 }
 
 function isForeignNodeIn(node: Node | undefined, range: string): boolean {
-  const [outer, nodeCidr] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
-  if (node === undefined || outer === undefined || nodeCidr === undefined) return false;
-  return hasForeignKubelet(node) && containsCidr(outer, nodeCidr);
+  const [clusterCidr, nodeCidr] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
+  if (node === undefined || clusterCidr === undefined || nodeCidr === undefined) return false;
+  return hasForeignKubelet(node) && containsCidr(clusterCidr, nodeCidr);
 }
 
 function routeOf(node: Node | undefined): Route | undefined {

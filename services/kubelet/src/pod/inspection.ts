@@ -12,7 +12,7 @@ const probeMsMax = 2_000;
  * - `debug.service.probe` { namespace, name, port } -> { failure? }: a GET of `/` at a Service's cluster IP.
  * - `debug.pod.runs` { namespace, name } -> { runs }: whether the runtime has a running container of the pod.
  */
-export function inspectionService(
+export function createInspectionService(
   {
     runtime,
     probeClient = socketProbes,

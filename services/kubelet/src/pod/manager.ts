@@ -18,7 +18,7 @@ import { apiWaitMs } from './api-wait.js';
 import type { Backoff } from './containers/backoff.js';
 import { ContainerManager, failureRetryMs, type PreparedPod } from './containers/containers.js';
 import { unmetRetryMs } from './containers/image-puller.js';
-import { linuxSandbox } from './containers/linux-config.js';
+import { toLinuxSandboxConfig } from './containers/linux-config.js';
 import { roundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
@@ -139,9 +139,9 @@ export class PodManager {
     if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, podState, sandbox);
     if (isTerminal(pod, podState)) {
       this.#allocations.release(pod.metadata.uid);
-      if (sandbox !== undefined && podState.mounted !== undefined && podState.failure === undefined)
-        await this.#finishContainers({ pod, podState, sandbox, volumes: podState.mounted.directories });
-      podState.mounted = undefined;
+      if (sandbox !== undefined && podState.mountedVolumes !== undefined && podState.failure === undefined)
+        await this.#finishContainers({ pod, podState, sandbox, volumes: podState.mountedVolumes.directories });
+      podState.mountedVolumes = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDirectory(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
       await csi?.tearDown(key);
@@ -217,7 +217,7 @@ export class PodManager {
     const knownSinceMs = this.#options.world.clock.monotonicMs();
     const restartsProbes = hasFeature(this.#options.world, 'ChangeContainerStatusOnKubeletRestart');
     const containers = restartsProbes ? new Map() : reportedContainers(pod);
-    const podState: PodSyncState = { knownSinceMs, containers, messages: new Map() };
+    const podState: PodSyncState = { knownSinceMs, containers, terminationMessages: new Map() };
     this.#podStates.set(uid, podState);
     return podState;
   }
@@ -246,12 +246,12 @@ export class PodManager {
   #sources(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): EnvSources {
     const { world, readSimulatedVolume: readVolumeFile = readVolumeText } = this.#options;
     podState.sources ??= new LastKnownSources(world.timers);
-    const { knownSinceMs, mounted, sources: lastKnown } = podState;
+    const { knownSinceMs, mountedVolumes, sources: lastKnownSources } = podState;
     const volumeText = async (volume: string, path: string) => {
-      const directory = mounted?.directories.get(volume);
+      const directory = mountedVolumes?.directories.get(volume);
       return directory === undefined ? undefined : readVolumeFile(directory, path);
     };
-    const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objectCache, lastKnown, knownSinceMs };
+    const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objectCache, lastKnownSources, knownSinceMs };
     return {
       readVolumeFile: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
       ...createEnvSources(dependencies, pod, sandbox),
@@ -280,7 +280,7 @@ export class PodManager {
       const hostNetwork = pod.spec?.hostNetwork === true;
       const { annotations = {} } = pod.metadata;
       podState.dns ??= await this.#resolveDnsConfig(pod);
-      const linux = linuxSandbox(pod, podState.dns);
+      const linux = toLinuxSandboxConfig(pod, podState.dns);
       const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objectCache, podState.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
@@ -337,15 +337,15 @@ export class PodManager {
    */
   async #applyRestartAll({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
-    const { roundNumber, outdated, isNew } = roundOf(pod, podState, runs);
-    const isAnnounced = podState.round === roundNumber;
+    const { roundNumber, outdatedRuns, isNew } = roundOf(pod, podState, runs);
+    const isRoundReported = podState.round === roundNumber;
     podState.round = roundNumber;
     if (!isNew) return runs;
-    for (const run of outdated.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
+    for (const run of outdatedRuns.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
       this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);
       await this.#stopper.stop(pod, run, sandbox, 0);
     }
-    if (!isAnnounced) await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
+    if (!isRoundReported) await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
     return listRuns(this.#options.runtime, sandbox);
   }
 
@@ -353,33 +353,33 @@ export class PodManager {
     const { world, localVolumeDirectory, csi, simulatedVolumes } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
-    const previousMounts = podState.mounted;
+    const previousMounts = podState.mountedVolumes;
     const isCurrent = previousMounts?.inputs === inputs && world.clock.monotonicMs() < previousMounts.dueMs;
     // A pod that was killed because its disk was detached must not start again without the disk.
     if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return previousMounts;
-    const isInUse = (path: string) => this.#isInUse(path, sandbox);
+    const isInUse = (path: string) => this.#isVolumeInUse(path, sandbox);
     const sources = this.#sources(pod, podState, sandbox);
     const warn = (message: string) => {
       if (previousMounts === undefined) this.#recordEvent(pod, 'Warning', notEnforcedReason, message);
     };
     const directories = await (simulatedVolumes?.(pod, sources) ??
       setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));
-    const isLive = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
-    const syncMs = isLive ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
+    const needsPeriodicSync = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
+    const syncMs = needsPeriodicSync ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
     const renewMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, renewMs);
-    podState.mounted = { directories, dueMs, inputs };
-    return podState.mounted;
+    podState.mountedVolumes = { directories, dueMs, inputs };
+    return podState.mountedVolumes;
   }
 
   /**
    * Whether a pod already uses this volume path. Checks running containers too, because a kubelet that has
    * just started has no record of their mounts.
    */
-  async #isInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
-    for (const { mounted } of this.#podStates.values())
-      if ([...(mounted?.directories.values() ?? [])].includes(path)) return true;
+  async #isVolumeInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
+    for (const { mountedVolumes } of this.#podStates.values())
+      if ([...(mountedVolumes?.directories.values() ?? [])].includes(path)) return true;
     const runs = await this.#options.runtime.ListContainers(sandbox.id);
     return runs.some(({ state }) => state === 'CONTAINER_RUNNING');
   }

@@ -11,10 +11,10 @@ import { containersOf, isStaticPod } from './spec.js';
 export interface PodSyncState extends PodTrace {
   /** Monotonic time when the kubelet first saw the pod. */
   readonly knownSinceMs: number;
-  mounted?: MountedVolumes | undefined;
+  mountedVolumes?: MountedVolumes | undefined;
   readonly containers: Map<string, ContainerSyncState>;
   /** Termination messages of exited runs, by container id. */
-  readonly messages: Map<string, string>;
+  readonly terminationMessages: Map<string, string>;
   sources?: LastKnownSources;
   /** A status write that the pod's worker no longer waits for. */
   slowWrite?: StatusWrite | undefined;

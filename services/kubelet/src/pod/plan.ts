@@ -71,10 +71,10 @@ function withoutEarlierSandboxes(
   views: ReadonlyMap<string, ContainerView>,
   sandboxAttempt: number,
 ): ReadonlyMap<string, ContainerView> {
-  const isEarlier = (run: ContainerStatus | undefined) =>
+  const exitedInEarlierSandbox = (run: ContainerStatus | undefined) =>
     run?.state === 'CONTAINER_EXITED' &&
     Number(run.annotations?.[sandboxAttemptAnnotation] ?? 0) < sandboxAttempt;
-  return new Map([...views].filter(([, { runs }]) => !isEarlier(runs[0])));
+  return new Map([...views].filter(([, { runs }]) => !exitedInEarlierSandbox(runs[0])));
 }
 
 /**

@@ -48,8 +48,8 @@ export function withUsedVolumes(pod: Pod): Pod {
     spec?.volumes?.filter(
       ({ name, image }) => image === undefined && uses.some((use) => use.name === name),
     ) ?? [];
-  const isSame = spec === undefined || volumes.length === (spec.volumes?.length ?? 0);
-  return isSame ? pod : { ...pod, spec: { ...spec, volumes } };
+  const usesAllVolumes = spec === undefined || volumes.length === (spec.volumes?.length ?? 0);
+  return usesAllVolumes ? pod : { ...pod, spec: { ...spec, volumes } };
 }
 
 /**

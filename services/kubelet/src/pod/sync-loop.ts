@@ -14,7 +14,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import type { Backoff } from './containers/backoff.js';
-import { inspectionService } from './inspection.js';
+import { createInspectionService } from './inspection.js';
 import { PodManager, type PodManagerOptions } from './manager.js';
 import type { PodDns } from './sources/dns.js';
 import type { Allocatable } from './sources/env.js';
@@ -78,7 +78,7 @@ export class PodSyncLoop {
   readonly #nodeLogs: NodeLogs | undefined;
   #containerStates = new Map<string, string>();
   #relisting = false;
-  #listed = false;
+  #hasRelisted = false;
   /** Time when each pod that does not run yet was first seen, by uid. */
   readonly #firstSeenAtMs = new Map<string, number>();
   #timer: Timer | undefined;
@@ -101,7 +101,7 @@ export class PodSyncLoop {
     // The status writes and events of the kubelet continue the trace of the write that caused them.
     this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
-        this.#measureStart(pod, oldPod);
+        this.#recordStartLatency(pod, oldPod);
         if (this.manager.needsReconcile(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {
@@ -115,8 +115,8 @@ export class PodSyncLoop {
     return this.#podInformer.synced && this.#serviceInformer.synced;
   }
 
-  inspection(): WireService {
-    return inspectionService(this.#options, (key) => this.#serviceInformer.get(key));
+  createInspectionService(): WireService {
+    return createInspectionService(this.#options, (key) => this.#serviceInformer.get(key));
   }
 
   /** The pods as read from the API. */
@@ -198,12 +198,12 @@ export class PodSyncLoop {
         if (this.#containerStates.get(id) !== state && key !== undefined) this.#queue.add(key);
       }
       this.#countStarts(containers);
-      const newlyRunning = [...currentStates].filter(
+      const newlyRunningEntries = [...currentStates].filter(
         ([id, state]) => state === 'CONTAINER_RUNNING' && this.#containerStates.get(id) !== state,
       );
-      if (newlyRunning.length > 0) this.#options.started?.(newlyRunning.map(([id]) => id));
+      if (newlyRunningEntries.length > 0) this.#options.started?.(newlyRunningEntries.map(([id]) => id));
       this.#containerStates = currentStates;
-      this.#listed = true;
+      this.#hasRelisted = true;
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
@@ -214,7 +214,7 @@ export class PodSyncLoop {
   }
 
   /** Measures the time from when a pending pod is first seen until its phase is Running. */
-  #measureStart(pod: Pod, oldPod: Pod | undefined): void {
+  #recordStartLatency(pod: Pod, oldPod: Pod | undefined): void {
     const { uid = '' } = pod.metadata;
     const phase = pod.status?.phase ?? 'Pending';
     const nowMs = this.#options.world.clock.monotonicMs();
@@ -231,7 +231,7 @@ export class PodSyncLoop {
    */
   #countStarts(containers: readonly ContainerStatus[]): void {
     const { metrics } = this.#options;
-    if (metrics === undefined || !this.#listed) return;
+    if (metrics === undefined || !this.#hasRelisted) return;
     const startedEntries = [...this.#containerStates].filter(([, state]) => state !== 'CONTAINER_CREATED');
     const startedPodUids = new Set(startedEntries.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {

@@ -13,10 +13,10 @@ export class ProbeCounter {
     this.#probe = probe;
   }
 
-  take(ok: boolean): void {
-    this.#streak = this.#lastResult === ok ? this.#streak + 1 : 1;
-    this.#lastResult = ok;
-    const threshold = ok ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
-    if (this.#streak >= threshold) this.verdict = ok;
+  take(succeeded: boolean): void {
+    this.#streak = this.#lastResult === succeeded ? this.#streak + 1 : 1;
+    this.#lastResult = succeeded;
+    const threshold = succeeded ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
+    if (this.#streak >= threshold) this.verdict = succeeded;
   }
 }

@@ -1,7 +1,7 @@
 import { type IncomingMessage, request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { connect } from 'node:net';
-import { createRealWorld, encodeHeaderValue, observedTimeout } from '@kubelab/world';
+import { createRealWorld, encodeHeaderValue, setObservedTimeout } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 
 /** This file uses real sockets and therefore real time. */
@@ -12,7 +12,7 @@ const realWorld = createRealWorld({ host: 'probes' });
  * kubelet does not fail the container's probe.
  */
 export function probeTimeout(timeoutMs: number, onTimeout: () => void): () => void {
-  const timer = observedTimeout(realWorld, timeoutMs, onTimeout);
+  const timer = setObservedTimeout(realWorld, timeoutMs, onTimeout);
   return () => timer.cancel();
 }
 

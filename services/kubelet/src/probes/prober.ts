@@ -86,7 +86,7 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
     container.startupProbe === undefined || run.counters.get('startup')?.counter.verdict === true;
   let waitMs = Number.POSITIVE_INFINITY;
   for (const [kind, probe] of probesOf(container)) {
-    const state = run.counters.get(kind) ?? initialState(dependencies, kind, probe, nowMs);
+    const state = run.counters.get(kind) ?? createProbeState(dependencies, kind, probe, nowMs);
     run.counters.set(kind, state);
     if (kind === 'startup' ? state.counter.verdict === true : !hasStartedUp) continue;
     if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
@@ -103,7 +103,7 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
 
 const periodMsOf = (probe: Probe): number => (probe.periodSeconds ?? 10) * 1000;
 
-function initialState(
+function createProbeState(
   { world, ticksMs }: ProberDependencies,
   kind: ProbeKind,
   probe: Probe,
@@ -143,8 +143,8 @@ async function probeUntilListening(
   for (let waitMs = retryMinMs; ; waitMs *= retryGrowth) {
     const result = await probeOnce(world, runtime, probe, target, probeClient);
     if (!timingsOf(world).repeatsRefusedProbes) return result;
-    const isNew = state.counter.verdict === undefined;
-    if (result.refused !== true || !isNew || world.clock.monotonicMs() + waitMs >= state.dueMs) return result;
+    const hasNoVerdict = state.counter.verdict === undefined;
+    if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.dueMs) return result;
     await world.timers.sleep(waitMs);
   }
 }

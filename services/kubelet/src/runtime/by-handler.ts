@@ -38,9 +38,9 @@ export class RuntimeByHandler implements LocalRuntime {
     this.#runtimesByHandler = runtimesByHandler;
     this.#runtimes = [...new Set(runtimesByHandler.values())];
     // Only the default runtime may have images from registries.
-    const main = this.#runtimeOfHandler();
-    if (main.PullProgress !== undefined) this.PullProgress = main.PullProgress.bind(main);
-    if (main.CollectImages !== undefined) this.CollectImages = main.CollectImages.bind(main);
+    const defaultRuntime = this.#runtimeOfHandler();
+    if (defaultRuntime.PullProgress !== undefined) this.PullProgress = defaultRuntime.PullProgress.bind(defaultRuntime);
+    if (defaultRuntime.CollectImages !== undefined) this.CollectImages = defaultRuntime.CollectImages.bind(defaultRuntime);
   }
 
   /** Finds the sandboxes that these runtimes already have. */

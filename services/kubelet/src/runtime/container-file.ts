@@ -46,7 +46,7 @@ export function containerDirectory(podsDirectory: string, containerId: string): 
 
 export function statusOf(id: string, file: ContainerFile, directory: string): ContainerStatus {
   const { config, podSandboxId, createdAtMs, startedAtMs, finishedAtMs, exitCode } = file;
-  const liveState = startedAtMs === 0 ? 'CONTAINER_CREATED' : 'CONTAINER_RUNNING';
+  const stateBeforeExit = startedAtMs === 0 ? 'CONTAINER_CREATED' : 'CONTAINER_RUNNING';
   return {
     id,
     podSandboxId,
@@ -57,7 +57,7 @@ export function statusOf(id: string, file: ContainerFile, directory: string): Co
     startedAtMs,
     finishedAtMs,
     annotations: config.annotations,
-    state: exitCode === undefined ? liveState : 'CONTAINER_EXITED',
+    state: exitCode === undefined ? stateBeforeExit : 'CONTAINER_EXITED',
     exitCode: exitCode ?? 0,
     reason: exitReason(file),
     ...(file.imageRef === undefined ? {} : { imageRef: file.imageRef }),

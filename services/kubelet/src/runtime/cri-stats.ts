@@ -1,4 +1,4 @@
-import type { InterfaceUse } from '../machine/interfaces.adapter.js';
+import type { InterfaceStats } from '../machine/interfaces.adapter.js';
 
 /** The statistics part of the runtime interface (cri.ts). A value that is not measured is undefined. */
 
@@ -66,9 +66,9 @@ export type ContainerDetails = {
 /** The traffic of a pod that has a network of its own. */
 export interface PodSandboxStats {
   readonly podSandboxId: string;
-  readonly interfaces: readonly InterfaceUse[];
+  readonly interfaces: readonly InterfaceStats[];
 }
 
-export function isRequested({ ids }: StatsRequest, id: string): boolean {
+export function isContainerRequested({ ids }: StatsRequest, id: string): boolean {
   return ids?.includes(id) ?? true;
 }

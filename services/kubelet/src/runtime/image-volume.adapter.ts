@@ -12,7 +12,7 @@ const mountError = (reference: string, reason: string) =>
  * Returns the folder of an image volume. Symlinks in the subPath cannot escape the image. Rejects with
  * RuntimeError.
  */
-export async function imageVolumeFolder(
+export async function resolveImageVolumeFolder(
   { reference, subPath }: NonNullable<Mount['image']>,
   image: Image | undefined,
 ): Promise<string> {
@@ -37,7 +37,7 @@ export function copyImageVolumes(
   const copiedMounts = mounts.map(async (mount, index) => {
     if (mount.image === undefined) return mount;
     const { reference } = mount.image;
-    const source = await imageVolumeFolder(mount.image, await catalogue.find(reference));
+    const source = await resolveImageVolumeFolder(mount.image, await catalogue.find(reference));
     const hostPath = `${directory}/images/${index}`;
     await cp(source, hostPath, { recursive: true, verbatimSymlinks: true }).catch((error) => {
       throw mountError(reference, messageOf(error));

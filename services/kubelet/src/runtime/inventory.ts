@@ -15,7 +15,7 @@ import { hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js
 /** State that is shared when a node has several container runtimes. */
 export interface SharedNode {
   readonly addresses: PodAddresses;
-  readonly logs: LogWriterProcess;
+  readonly logWriter: LogWriterProcess;
   /** Whether a sandbox of the data directory belongs to this runtime. */
   readonly ownsSandbox: (sandbox: PodSandbox) => boolean;
 }
@@ -41,20 +41,20 @@ export interface InventoryOptions {
  */
 export class Inventory<Sandbox extends StoredSandbox> {
   readonly #options: InventoryOptions;
-  readonly #observe: (id: string, file: ContainerFile) => Promise<ContainerFile>;
+  readonly #observeExit: (id: string, file: ContainerFile) => Promise<ContainerFile>;
   readonly #sandboxes = new Map<string, Sandbox>();
   readonly #containers = new Map<string, ContainerFile>();
   readonly #addresses: PodAddresses;
 
-  /** `observe` checks whether a container has exited, and returns its current state. */
+  /** `observeExit` checks whether a container has exited, and returns its current state. */
   constructor(
     options: InventoryOptions,
-    observe: (id: string, file: ContainerFile) => Promise<ContainerFile>,
+    observeExit: (id: string, file: ContainerFile) => Promise<ContainerFile>,
   ) {
     this.#options = options;
-    this.#observe = observe;
+    this.#observeExit = observeExit;
     this.#addresses = options.shared?.addresses ?? new PodAddresses(options.podCidr);
-    this.#addresses.join(() => this.sandboxes().map(({ ip }) => ip));
+    this.#addresses.register(() => this.sandboxes().map(({ ip }) => ip));
   }
 
   get podsDirectory(): string {
@@ -149,8 +149,8 @@ export class Inventory<Sandbox extends StoredSandbox> {
    */
   async saveSandbox(updatedSandbox: Sandbox): Promise<Sandbox> {
     const previousSandbox = this.#sandboxes.get(updatedSandbox.id);
-    const isNew = updatedSandbox.pause !== undefined && updatedSandbox.pause.startToken !== previousSandbox?.pause?.startToken;
-    const sandbox = isNew ? { ...updatedSandbox, attempt: (previousSandbox?.attempt ?? 0) + 1 } : updatedSandbox;
+    const hasNewPauseProcess = updatedSandbox.pause !== undefined && updatedSandbox.pause.startToken !== previousSandbox?.pause?.startToken;
+    const sandbox = hasNewPauseProcess ? { ...updatedSandbox, attempt: (previousSandbox?.attempt ?? 0) + 1 } : updatedSandbox;
     this.reserveSandbox(sandbox);
     await writeSandbox(this.#options.world, sandbox);
     return sandbox;
@@ -237,7 +237,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
 
   async status(id: string): Promise<ContainerStatus | undefined> {
     const containerFile = this.#containers.get(id);
-    return containerFile && statusOf(id, await this.#observe(id, containerFile), this.containerDirectory(id));
+    return containerFile && statusOf(id, await this.#observeExit(id, containerFile), this.containerDirectory(id));
   }
 
   /** Returns the status of the containers of one sandbox, or of all. */

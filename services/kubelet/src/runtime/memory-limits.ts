@@ -6,7 +6,7 @@ import { processTreeOf } from './process/stats.js';
 
 interface ProcessControl {
   /** Returns the pids from which a container's processes descend. */
-  readonly leaders: (id: string, file: ContainerFile) => Promise<readonly number[]>;
+  readonly findRootPids: (id: string, file: ContainerFile) => Promise<readonly number[]>;
   /** Kills all processes of a container. */
   readonly kill: (id: string, file: ContainerFile) => Promise<void>;
 }
@@ -24,26 +24,26 @@ interface MemoryUsage {
  */
 export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   inventory: Inventory<Sandbox>,
-  { leaders, kill }: ProcessControl,
+  { findRootPids, kill }: ProcessControl,
 ): Promise<void> {
   const limitOf = ({ config }: ContainerFile) => config.linux?.resources.memoryLimitInBytes ?? 0;
-  const limited = inventory.runningContainers().filter(([, file]) => limitOf(file) > 0);
-  const table = limited.length === 0 ? undefined : await processTable();
+  const limitedContainers = inventory.runningContainers().filter(([, file]) => limitOf(file) > 0);
+  const table = limitedContainers.length === 0 ? undefined : await processTable();
   if (table === undefined) return;
   const killLargestIfOverLimit = async (group: readonly MemoryUsage[], limitBytes: number) => {
-    const [largest] = group.toSorted((a, b) => b.bytes - a.bytes);
-    if (largest === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
+    const [largestContainer] = group.toSorted((a, b) => b.bytes - a.bytes);
+    if (largestContainer === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
     // The sum counts shared pages once per process, so confirm it with the proportional set size.
     if ((await proportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
-    const currentFile = inventory.findContainer(largest.id);
+    const currentFile = inventory.findContainer(largestContainer.id);
     if (currentFile === undefined || currentFile.exitCode !== undefined) return true;
-    await inventory.save(largest.id, { ...currentFile, oomKilled: true });
-    await kill(largest.id, currentFile);
+    await inventory.save(largestContainer.id, { ...currentFile, oomKilled: true });
+    await kill(largestContainer.id, currentFile);
     return true;
   };
   const usageByPod = new Map<string, { readonly limitBytes: number; readonly containerUsages: readonly MemoryUsage[] }>();
-  for (const [id, file] of limited) {
-    const pids = processTreeOf(table, await leaders(id, file)).map(({ pid }) => pid);
+  for (const [id, file] of limitedContainers) {
+    const pids = processTreeOf(table, await findRootPids(id, file)).map(({ pid }) => pid);
     const usage = { id, pids, bytes: await readAnonymousBytes(pids) };
     const wasKilled = await killLargestIfOverLimit([usage], limitOf(file));
     const limitBytes = file.config.linux?.podResources?.memoryLimitInBytes ?? 0;

@@ -2,7 +2,7 @@ import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { World } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { mountTable } from '../machine/mount-table.adapter.js';
+import { readMountTable } from '../machine/mount-table.adapter.js';
 import { RuntimeError } from './cri.js';
 import { systemPath } from './namespace/shell.js';
 
@@ -41,18 +41,18 @@ export async function unmountBelow(world: World, directory: string): Promise<voi
   // Resolve only the parent, so that a symlink in place of the folder is not followed.
   const root = join(await realpath(dirname(directory)), basename(directory));
   // Unmount in reverse order: of several mounts at one path, the last in the table is on top.
-  const lastMount = async () => (await mountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
-  for (let mountPoint = await lastMount(); mountPoint !== undefined; mountPoint = await lastMount()) {
+  const findLastMount = async () => (await listMountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
+  for (let mountPoint = await findLastMount(); mountPoint !== undefined; mountPoint = await findLastMount()) {
     try {
       await runMountTool(world, 'umount', ['-l', mountPoint]);
     } catch (error) {
       // `kubelab down` and an exiting kubelet may unmount the same path concurrently.
-      if ((await mountPoints()).includes(mountPoint)) throw error;
+      if ((await listMountPoints()).includes(mountPoint)) throw error;
     }
   }
 }
 
-const mountPoints = async () => (await mountTable()).map(({ path }) => path);
+const listMountPoints = async () => (await readMountTable()).map(({ path }) => path);
 
 function ignoreMissing(error: unknown): undefined {
   if (codeOf(error) !== 'ENOENT') throw error;

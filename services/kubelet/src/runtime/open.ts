@@ -13,7 +13,7 @@ import { LogWriterProcess } from './log-writer.js';
 import type { RegistrySettings } from './namespace/image/images.js';
 import { packetFilterProblem } from './namespace/network/packet-filter.js';
 import type { PodNetwork } from './namespace/network/pod-network.js';
-import { nodeNames } from './namespace/records.js';
+import { nodeResourceNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
 import { hasIdsForPods } from './namespace/user-namespace.js';
 import { PodAddresses } from './pod-addresses.js';
@@ -75,7 +75,7 @@ export interface OpenRuntime {
   readonly podNetwork?: PodNetwork;
 }
 
-const noRegistriesInContainers =
+const cannotPullMessage =
   "this cluster runs pods as processes and cannot pull images; to run containers, use 'KUBELAB_RUNTIME=namespace docker compose up'";
 
 /**
@@ -89,7 +89,7 @@ const defaultHandler = 'runc';
  */
 export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime> {
   const { runtime: name, dataDirectory, podCidr, serviceCidr, clusterCidr } = options;
-  const podNetwork = { name: nodeNames(dataDirectory).bridge, podCidr, serviceCidr, clusterCidr };
+  const podNetwork = { name: nodeResourceNames(dataDirectory).bridge, podCidr, serviceCidr, clusterCidr };
   if (options.runtimeSocket !== undefined) {
     const remote = await openRemoteNode({ ...options, socket: options.runtimeSocket });
     return {
@@ -103,7 +103,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   if (name === 'process') {
     const runtime = await openProcessRuntime({
       ...options,
-      noRegistries: options.network === 'interface' ? noRegistriesInContainers : undefined,
+      cannotPullMessage: options.network === 'interface' ? cannotPullMessage : undefined,
     });
     return {
       runtime: await RuntimeByHandler.open(
@@ -116,7 +116,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   }
   const { runtime, unlimited, ociRuntime } = await openBothRuntimes(options);
   const conditions = [
-    limitsCondition(unlimited, options.log),
+    buildLimitsCondition(unlimited, options.log),
     policiesCondition(await packetFilterProblem(options.world), options.log),
   ];
   const features = {
@@ -145,7 +145,7 @@ function hasRecursiveReadOnlyMounts({ kernelVersion }: Machine): boolean {
 }
 
 function openProcessRuntime(
-  options: RuntimeOptions & Pick<ProcessRuntimeOptions, 'shared' | 'addressDevice' | 'noRegistries'>,
+  options: RuntimeOptions & Pick<ProcessRuntimeOptions, 'shared' | 'addressDevice' | 'cannotPullMessage'>,
 ): Promise<ProcessRuntime> {
   const preloadPath = fileURLToPath(
     lowestAllowedPort() > 0
@@ -166,30 +166,30 @@ async function openBothRuntimes(
 ): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unlimited' | 'ociRuntime'>> {
   const { architecture, nodePath } = options.machine;
   const { dataDirectory, podCidr, registries, imageStore = `${dataDirectory}/images` } = options;
-  const sharedState = { addresses: new PodAddresses(podCidr), logs: new LogWriterProcess({ ...options, nodePath }) };
-  const isProcess = ({ runtimeHandler }: PodSandbox) => runtimeHandler === 'process';
-  const namespace = await NamespaceRuntime.open({
+  const sharedState = { addresses: new PodAddresses(podCidr), logWriter: new LogWriterProcess({ ...options, nodePath }) };
+  const isProcessPod = ({ runtimeHandler }: PodSandbox) => runtimeHandler === 'process';
+  const namespaceRuntime = await NamespaceRuntime.open({
     ...options,
     architecture,
     nodePath,
     imageStore,
     registries,
-    shared: { ...sharedState, ownsSandbox: (sandbox) => !isProcess(sandbox) },
+    shared: { ...sharedState, ownsSandbox: (sandbox) => !isProcessPod(sandbox) },
   });
   const processes = await openProcessRuntime({
     ...options,
-    shared: { ...sharedState, ownsSandbox: isProcess },
-    addressDevice: nodeNames(dataDirectory).bridge,
-    noRegistries:
+    shared: { ...sharedState, ownsSandbox: isProcessPod },
+    addressDevice: nodeResourceNames(dataDirectory).bridge,
+    cannotPullMessage:
       'the pod runs as a host process and cannot pull images; remove its runtimeClassName to run it in a container',
   });
   const handlers = new Map<string, LocalRuntime>([
-    ['', namespace],
-    ['namespace', namespace],
-    [defaultHandler, namespace],
+    ['', namespaceRuntime],
+    ['namespace', namespaceRuntime],
+    [defaultHandler, namespaceRuntime],
     ['process', processes],
   ]);
-  const { unlimited, ociRuntime } = namespace;
+  const { unlimited, ociRuntime } = namespaceRuntime;
   return { runtime: await RuntimeByHandler.open(handlers), unlimited, ociRuntime };
 }
 
@@ -213,7 +213,7 @@ function policiesCondition(problem: string | undefined, log: Logger): RuntimeCon
 }
 
 /** Reports in `kubectl describe node` whether this node enforces containers' limits. */
-function limitsCondition(unlimited: string | undefined, log: Logger): RuntimeCondition {
+function buildLimitsCondition(unlimited: string | undefined, log: Logger): RuntimeCondition {
   if (unlimited === undefined)
     return {
       type: 'ResourceLimits',

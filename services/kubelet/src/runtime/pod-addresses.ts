@@ -1,19 +1,19 @@
 import { RuntimeError } from './cri.js';
-import { addressAt, nextAddress } from './process/network.js';
+import { addressAt, nextFreeAddressIndex } from './process/network.js';
 
 /** Picks pod IPs from a node's pod CIDR. All runtimes of the node share one instance. */
 export class PodAddresses {
   readonly #podCidr: string;
-  readonly #inUseSources: (() => readonly string[])[] = [];
+  readonly #usedAddressSources: (() => readonly string[])[] = [];
   #lastIndex = 1;
 
   constructor(podCidr: string) {
     this.#podCidr = podCidr;
   }
 
-  /** Registers a runtime. `inUse` returns the addresses of its sandboxes. */
-  join(inUse: () => readonly string[]): void {
-    this.#inUseSources.push(inUse);
+  /** Registers a runtime. `listUsedAddresses` returns the addresses of its sandboxes. */
+  register(listUsedAddresses: () => readonly string[]): void {
+    this.#usedAddressSources.push(listUsedAddresses);
   }
 
   /**
@@ -21,8 +21,8 @@ export class PodAddresses {
    * RuntimeError if the range is exhausted.
    */
   nextFreeAddress(): string {
-    const used = new Set(this.#inUseSources.flatMap((inUse) => inUse()));
-    const index = nextAddress(this.#podCidr, used, this.#lastIndex);
+    const used = new Set(this.#usedAddressSources.flatMap((listUsedAddresses) => listUsedAddresses()));
+    const index = nextFreeAddressIndex(this.#podCidr, used, this.#lastIndex);
     const address = index === undefined ? undefined : addressAt(this.#podCidr, index);
     if (index === undefined || address === undefined)
       throw new RuntimeError(`no IP addresses available in range set: ${this.#podCidr}`);

@@ -1,5 +1,5 @@
 import type { Hardware } from '../machine/hardware.adapter.js';
-import type { InterfaceUse, Traffic } from '../machine/interfaces.adapter.js';
+import type { InterfaceStats, Traffic } from '../machine/interfaces.adapter.js';
 import type { ContainerDetails } from '../runtime/cri-stats.js';
 import { formatMetricFamily, type Sample } from './exposition.js';
 
@@ -22,7 +22,7 @@ export interface CadvisorNetwork {
   readonly id: string;
   readonly namespace: string;
   readonly pod: string;
-  readonly interfaces: readonly InterfaceUse[];
+  readonly interfaces: readonly InterfaceStats[];
 }
 
 export interface CadvisorMetrics {
@@ -38,7 +38,7 @@ type Labels = Sample['labels'];
 type ValueGetter = (container: CadvisorContainer, metrics: CadvisorMetrics) => number | undefined;
 
 /** As in cAdvisor, only containers with a CPU limit have these series. */
-const ifLimited =
+const ifCpuLimited =
   (name: keyof ContainerDetails): ValueGetter =>
   (container) =>
     container.cpuQuota ? container[name] : undefined;
@@ -52,9 +52,9 @@ const containerSeries: readonly (readonly [
   help: string,
   value: keyof ContainerDetails | ValueGetter,
 ])[] = [
-  ['cpu_cfs_periods_total', 'Periods of the CPU limit in which it ran.', ifLimited('periods')],
-  ['cpu_cfs_throttled_periods_total', 'Periods in which it was throttled.', ifLimited('throttledPeriods')],
-  ['cpu_cfs_throttled_seconds_total', 'Time for which it was throttled.', ifLimited('throttledSeconds')],
+  ['cpu_cfs_periods_total', 'Periods of the CPU limit in which it ran.', ifCpuLimited('periods')],
+  ['cpu_cfs_throttled_periods_total', 'Periods in which it was throttled.', ifCpuLimited('throttledPeriods')],
+  ['cpu_cfs_throttled_seconds_total', 'Time for which it was throttled.', ifCpuLimited('throttledSeconds')],
   ['cpu_system_seconds_total', 'CPU time in the kernel.', 'systemSeconds'],
   ['cpu_usage_seconds_total', 'CPU time used.', ({ cpuNanoSeconds }) => cpuNanoSeconds / 1e9],
   ['cpu_user_seconds_total', 'CPU time outside of the kernel.', 'userSeconds'],
@@ -74,7 +74,7 @@ const containerSeries: readonly (readonly [
   ['oom_events_total', 'Processes that were killed for lack of memory.', 'oomKills'],
   ['processes', 'Processes that run.', ({ processes }) => processes || undefined],
   ['spec_cpu_period', 'Period of the CPU limit in microseconds.', 'cpuPeriod'],
-  ['spec_cpu_quota', 'CPU time per period in microseconds.', ifLimited('cpuQuota')],
+  ['spec_cpu_quota', 'CPU time per period in microseconds.', ifCpuLimited('cpuQuota')],
   ['spec_cpu_shares', 'Weight among the containers that want the CPU.', 'cpuShares'],
   ['spec_memory_limit_bytes', 'The memory limit, or 0.', 'memoryLimitBytes'],
   ['start_time_seconds', 'When it started.', ({ startedAtMs }) => startedAtMs / 1_000],
@@ -92,7 +92,7 @@ const sampleIfDefined = (labels: Labels, value: number | undefined): Sample[] =>
   value === undefined ? [] : [{ labels, value }];
 
 /** A metric without any value is left out. */
-function metric(name: string, help: string, samples: readonly Sample[]): string[] {
+function formatMetric(name: string, help: string, samples: readonly Sample[]): string[] {
   const type = /_(total|failcnt)$/.test(name) ? 'counter' : 'gauge';
   return samples.length === 0 ? [] : formatMetricFamily(name, type, help, samples);
 }
@@ -101,13 +101,13 @@ function metric(name: string, help: string, samples: readonly Sample[]): string[
 export function formatCadvisorMetrics(metrics: CadvisorMetrics): string {
   return [
     ...formatContainerMetrics(metrics),
-    ...networkMetrics(metrics.networks),
-    ...metric(
+    ...formatNetworkMetrics(metrics.networks),
+    ...formatMetric(
       'container_scrape_error',
       '1 if a part was not measured.',
       sampleIfDefined({}, Number(metrics.hasError)),
     ),
-    ...machineMetrics(metrics.machine),
+    ...formatMachineMetrics(metrics.machine),
     '',
   ].join('\n');
 }
@@ -137,13 +137,13 @@ function formatContainerMetrics(metrics: CadvisorMetrics): string[] {
   ]);
   return [
     ...containerSeries.flatMap(([name, help, value]) =>
-      metric(`container_${name}`, help, samplesOf(extraLabels[name], value)),
+      formatMetric(`container_${name}`, help, samplesOf(extraLabels[name], value)),
     ),
-    ...metric('container_memory_failures_total', 'Page faults.', pageFaults),
+    ...formatMetric('container_memory_failures_total', 'Page faults.', pageFaults),
   ];
 }
 
-function networkMetrics(networks: readonly CadvisorNetwork[]): string[] {
+function formatNetworkMetrics(networks: readonly CadvisorNetwork[]): string[] {
   const interfaces = networks.flatMap(({ id, namespace, pod, interfaces }) =>
     interfaces.map((use) => ({
       use,
@@ -152,7 +152,7 @@ function networkMetrics(networks: readonly CadvisorNetwork[]): string[] {
   );
   const trafficMetrics = (directionName: string, side: 'received' | 'sent') =>
     trafficSeries.flatMap(([name, value]) =>
-      metric(
+      formatMetric(
         `container_network_${directionName}_${name}_total`,
         `Number of ${name.replace('_', ' ')} among the ${side} traffic.`,
         interfaces.flatMap(({ use, labels }) => sampleIfDefined(labels, use[side][value])),
@@ -161,7 +161,7 @@ function networkMetrics(networks: readonly CadvisorNetwork[]): string[] {
   return [...trafficMetrics('receive', 'received'), ...trafficMetrics('transmit', 'sent')];
 }
 
-function machineMetrics({
+function formatMachineMetrics({
   ids,
   cpus,
   physicalCores,
@@ -170,14 +170,14 @@ function machineMetrics({
   swapBytes,
 }: CadvisorMetrics['machine']) {
   return [
-    ...metric('machine_cpu_cores', 'Logical cores of the machine.', sampleIfDefined(ids, cpus)),
-    ...metric(
+    ...formatMetric('machine_cpu_cores', 'Logical cores of the machine.', sampleIfDefined(ids, cpus)),
+    ...formatMetric(
       'machine_cpu_physical_cores',
       'Physical cores of the machine.',
       sampleIfDefined(ids, physicalCores),
     ),
-    ...metric('machine_cpu_sockets', 'Processors of the machine.', sampleIfDefined(ids, sockets)),
-    ...metric('machine_memory_bytes', 'Memory of the machine.', sampleIfDefined(ids, memoryBytes)),
-    ...metric('machine_swap_bytes', 'Swap space of the machine.', sampleIfDefined(ids, swapBytes)),
+    ...formatMetric('machine_cpu_sockets', 'Processors of the machine.', sampleIfDefined(ids, sockets)),
+    ...formatMetric('machine_memory_bytes', 'Memory of the machine.', sampleIfDefined(ids, memoryBytes)),
+    ...formatMetric('machine_swap_bytes', 'Swap space of the machine.', sampleIfDefined(ids, swapBytes)),
   ];
 }

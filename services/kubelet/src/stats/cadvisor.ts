@@ -25,7 +25,7 @@ export class Cadvisor {
   readonly #podNetworks;
   #hardware: Hardware | undefined;
   #folderSizes = new Map<string, { readonly atMs: number; readonly bytes: number }>();
-  #measuring: Promise<string> | undefined;
+  #pendingScrape: Promise<string> | undefined;
 
   constructor(dependencies: CadvisorDependencies) {
     this.#dependencies = dependencies;
@@ -34,10 +34,10 @@ export class Cadvisor {
 
   /** Concurrent requests share one measurement. */
   page(): Promise<string> {
-    this.#measuring ??= this.#measure().finally(() => {
-      this.#measuring = undefined;
+    this.#pendingScrape ??= this.#measure().finally(() => {
+      this.#pendingScrape = undefined;
     });
-    return this.#measuring;
+    return this.#pendingScrape;
   }
 
   async #measure(): Promise<string> {

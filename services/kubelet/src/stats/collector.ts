@@ -34,9 +34,9 @@ export class StatsCollector {
   /** The previous CPU reading by container id. The key '' is the kubelet's own process. */
   readonly #cpuSamples = new Map<string, CpuSample>();
   readonly #startedAtMs: number;
-  #latest: StatsSnapshot | undefined;
+  #latestSnapshot: StatsSnapshot | undefined;
   #isBusy = false;
-  #measuring: Promise<StatsSnapshot> | undefined;
+  #pendingSnapshot: Promise<StatsSnapshot> | undefined;
   #timer: { cancel(): void } | undefined;
 
   constructor(dependencies: StatsDependencies) {
@@ -70,14 +70,14 @@ export class StatsCollector {
 
   /** Returns the latest measurement. */
   async snapshot(): Promise<StatsSnapshot> {
-    return this.#latest ?? this.#refresh();
+    return this.#latestSnapshot ?? this.#refresh();
   }
 
   #refresh(): Promise<StatsSnapshot> {
-    this.#measuring ??= this.#takeSnapshot().finally(() => {
-      this.#measuring = undefined;
+    this.#pendingSnapshot ??= this.#takeSnapshot().finally(() => {
+      this.#pendingSnapshot = undefined;
     });
-    return this.#measuring;
+    return this.#pendingSnapshot;
   }
 
   async #takeSnapshot(): Promise<StatsSnapshot> {
@@ -104,7 +104,7 @@ export class StatsCollector {
         }));
       return { namespace, name, uid, startedAtMs: createdAtMs, containers };
     });
-    this.#latest = {
+    this.#latestSnapshot = {
       nodeName,
       timeMs: world.clock.nowMs(),
       kubelet: {
@@ -120,7 +120,7 @@ export class StatsCollector {
       },
       pods,
     };
-    return this.#latest;
+    return this.#latestSnapshot;
   }
 
   #updateCpuRate(id: string, cpuNanoSeconds: number): number | undefined {

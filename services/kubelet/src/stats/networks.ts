@@ -1,5 +1,5 @@
 import type { Logger } from '@kubelab/telemetry';
-import type { InterfaceUse } from '../machine/interfaces.adapter.js';
+import type { InterfaceStats } from '../machine/interfaces.adapter.js';
 import { type ContainerRuntime, RuntimeError } from '../runtime/cri.js';
 import type { PodSandboxStats } from '../runtime/cri-stats.js';
 
@@ -7,7 +7,7 @@ export interface NetworkDependencies {
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
   /** Reads the counters of the node's network interface. Omitted if the node shares the machine's network. */
-  readonly nodeInterface?: (() => InterfaceUse | undefined) | undefined;
+  readonly nodeInterface?: (() => InterfaceStats | undefined) | undefined;
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Telemetry } from '@kubelab/telemetry';
-import { interfaceStatsReader } from '../machine/interfaces.adapter.js';
+import { createInterfaceStatsReader } from '../machine/interfaces.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
 import type { NetworkMode } from '../runtime/process/network.js';
 import { Cadvisor } from './cadvisor.js';
@@ -20,7 +20,7 @@ export interface NodeStats {
   stop(): void;
 }
 
-export function nodeStats(
+export function createNodeStats(
   dependencies: Pick<StatsDependencies, 'world' | 'runtime'> & { readonly machine: Machine } & Pick<
       SamplerDependencies,
       'pods' | 'allocatable'
@@ -33,7 +33,7 @@ export function nodeStats(
 ): NodeStats {
   const { telemetry, nodeName, dataDirectory, network, nodeIp } = config;
   const { log, journal, tracer } = telemetry;
-  const nodeInterface = network === 'interface' ? interfaceStatsReader(nodeIp) : undefined;
+  const nodeInterface = network === 'interface' ? createInterfaceStatsReader(nodeIp) : undefined;
   const shared = { ...dependencies, log, journal, nodeName, dataDirectory, nodeInterface };
   const collector = new StatsCollector(shared);
   const sampler = new UsageSampler(shared);

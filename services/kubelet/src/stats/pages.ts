@@ -87,7 +87,7 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
 }
 
 /** Returns the response of `/metrics` about the kubelet itself. */
-export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): string {
+export function formatKubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): string {
   const runningPodCount = pods.filter(({ containers }) => containers.length > 0).length;
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);
   const single = (value: number, labels = {}) => [{ labels, value }];

@@ -85,10 +85,10 @@ export interface UsageReport {
 export function usageReport(snapshot: StatsSnapshot, windowMs: number): UsageReport {
   const { timeMs, nodeName, pods } = snapshot;
   const measuredPods = pods.flatMap(({ namespace, name, containers }) => {
-    const measured = containers.flatMap(({ name: container, cpuNanoCores, memoryBytes }) =>
+    const measuredContainers = containers.flatMap(({ name: container, cpuNanoCores, memoryBytes }) =>
       cpuNanoCores === undefined ? [] : [{ name: container, cpuNanoCores, memoryBytes }],
     );
-    return measured.length === 0 ? [] : [{ namespace, name, containers: measured }];
+    return measuredContainers.length === 0 ? [] : [{ namespace, name, containers: measuredContainers }];
   });
   const { cpuNanoCores = 0, memoryBytes } = nodeUsage(snapshot);
   return { timeMs, windowMs, nodes: [{ name: nodeName, cpuNanoCores, memoryBytes }], pods: measuredPods };

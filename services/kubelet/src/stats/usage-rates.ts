@@ -2,7 +2,7 @@
 
 import { type Pod, podResources, quantityValue } from '@kubelab/api';
 import type { Measurement, MetricName, UsageValues } from '@kubelab/history/usage';
-import type { InterfaceUse } from '../machine/interfaces.adapter.js';
+import type { InterfaceStats } from '../machine/interfaces.adapter.js';
 import type { ContainerStatus } from '../runtime/cri.js';
 import type { PodSandboxStats } from '../runtime/cri-stats.js';
 import type { StatsSnapshot, Usage } from './snapshot.js';
@@ -15,7 +15,7 @@ export interface Counters {
   readonly containers: readonly ContainerStatus[];
   /** The pods' network counters, or undefined if the runtime failed to report them. */
   readonly networks: readonly PodSandboxStats[] | undefined;
-  readonly nodeInterface: InterfaceUse | undefined;
+  readonly nodeInterface: InterfaceStats | undefined;
 }
 
 export interface PodIdentity {
@@ -34,7 +34,7 @@ export interface InitialSample extends Pick<Usage, 'cpuNanoSeconds' | 'memoryByt
 export interface RatesInput {
   /** Undefined for the first sample of a kubelet, which therefore has no rates. */
   readonly previousCounters: Counters | undefined;
-  readonly now: Counters;
+  readonly currentCounters: Counters;
   /** The first measurements of the containers that have started since `previousCounters`. */
   readonly initialSamples: readonly InitialSample[];
   /** The pods with a sandbox. */
@@ -52,39 +52,39 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
   const owner = ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined || owner.kind === 'Node') return '';
   const suffix = `-${labels?.['pod-template-hash']}`;
-  const isOfDeployment = owner.kind === 'ReplicaSet' && owner.name.endsWith(suffix);
-  return isOfDeployment ? `Deployment/${owner.name.slice(0, -suffix.length)}` : `${owner.kind}/${owner.name}`;
+  const belongsToDeployment = owner.kind === 'ReplicaSet' && owner.name.endsWith(suffix);
+  return belongsToDeployment ? `Deployment/${owner.name.slice(0, -suffix.length)}` : `${owner.kind}/${owner.name}`;
 }
 
 /** Returns the metrics of the pods and of the node between two times. */
 export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
-  const { previousCounters, now, initialSamples } = input;
-  const elapsedSeconds = previousCounters === undefined ? undefined : (now.atMs - previousCounters.atMs) / 1_000;
+  const { previousCounters, currentCounters, initialSamples } = input;
+  const elapsedSeconds = previousCounters === undefined ? undefined : (currentCounters.atMs - previousCounters.atMs) / 1_000;
   const toCores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
   const previousCpu = new Map(
     previousCounters?.snapshot.pods.flatMap(({ containers }) =>
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
     ),
   );
-  const restarts = restartsOf(previousCounters, now);
+  const restarts = restartsOf(previousCounters, currentCounters);
   const finishedUids = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
   const podsByUid = new Map(
     [...initialSamples.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
   );
   const pods = [...podsByUid.values()].flatMap(({ uid, ...podIdentity }): Measurement[] => {
-    const runningContainers = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
+    const runningContainers = currentCounters.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
     const shortLived = initialSamples.filter(
       ({ id, pod }) => pod.uid === uid && !runningContainers.some((use) => use.id === id),
     );
     const used = [...runningContainers, ...shortLived];
     const restarted = restarts.get(uid) ?? 0;
-    const hasRun = now.containers.some(
+    const hasRun = currentCounters.containers.some(
       ({ podSandboxId, startedAtMs }) => podSandboxId === uid && startedAtMs > 0,
     );
     // A pod that waits for a restart uses nothing. If a container runs and is not measured, the usage is
     // unknown.
     const isAwaitingRestart =
-      hasRun && !finishedUids.has(uid) && !now.containers.some((status) => isRunningIn(uid, status));
+      hasRun && !finishedUids.has(uid) && !currentCounters.containers.some((status) => isRunningIn(uid, status));
     if (used.length === 0 && restarted === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
@@ -100,20 +100,20 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
           : (shortLived.at(-1)?.memoryBytes ?? 0),
       restarts: restarted,
       pods: used.length > 0 ? 1 : 0,
-      ...trafficOf(earlierInterfaces, interfacesOf(now), elapsedSeconds),
+      ...trafficOf(earlierInterfaces, interfacesOf(currentCounters), elapsedSeconds),
     };
     return [{ values, ...podIdentity }];
   });
   const kubeletCpu = toCores(
-    now.snapshot.kubelet.cpuNanoSeconds - (previousCounters?.snapshot.kubelet.cpuNanoSeconds ?? 0),
+    currentCounters.snapshot.kubelet.cpuNanoSeconds - (previousCounters?.snapshot.kubelet.cpuNanoSeconds ?? 0),
   );
   const nodeCounters = (counters: Counters | undefined) =>
     counters?.nodeInterface && [counters.nodeInterface];
   const values = {
-    ...nodeValues(input, pods, kubeletCpu),
-    ...trafficOf(nodeCounters(previousCounters), nodeCounters(now), elapsedSeconds),
+    ...computeNodeValues(input, pods, kubeletCpu),
+    ...trafficOf(nodeCounters(previousCounters), nodeCounters(currentCounters), elapsedSeconds),
   };
-  return { pods, node: { name: now.snapshot.nodeName, values } };
+  return { pods, node: { name: currentCounters.snapshot.nodeName, values } };
 }
 
 function isRunningIn(uid: string, { podSandboxId, state }: ContainerStatus): boolean {
@@ -121,7 +121,7 @@ function isRunningIn(uid: string, { podSandboxId, state }: ContainerStatus): boo
 }
 
 /** Nodes share machines, so a node's use is that of its pods and its kubelet, as in `kubectl top`. */
-function nodeValues(
+function computeNodeValues(
   input: RatesInput,
   pods: readonly Measurement[],
   kubeletCpu: number | undefined,
@@ -137,7 +137,7 @@ function nodeValues(
   const unrequested = (name: string) =>
     allocatableOf(name) - sum(requests.map((amounts) => quantityValue(amounts[name])));
   const cpu = kubeletCpu === undefined ? undefined : kubeletCpu + (total('cpu') ?? 0);
-  const memory = input.now.snapshot.kubelet.memoryBytes + (total('memory') ?? 0);
+  const memory = input.currentCounters.snapshot.kubelet.memoryBytes + (total('memory') ?? 0);
   return {
     cpu,
     memory,
@@ -154,13 +154,13 @@ function nodeValues(
 }
 
 function trafficOf(
-  previousCounters: readonly InterfaceUse[] | undefined,
-  now: readonly InterfaceUse[] | undefined,
+  previousCounters: readonly InterfaceStats[] | undefined,
+  currentCounters: readonly InterfaceStats[] | undefined,
   elapsedSeconds: number | undefined,
 ): UsageValues {
-  if (previousCounters === undefined || now === undefined || elapsedSeconds === undefined) return {};
+  if (previousCounters === undefined || currentCounters === undefined || elapsedSeconds === undefined) return {};
   const rate = (side: 'received' | 'sent') => {
-    const [previousBytes = 0, to = 0] = [previousCounters, now].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
+    const [previousBytes = 0, to = 0] = [previousCounters, currentCounters].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
     // The counters of a new sandbox begin at zero.
     return (to < previousBytes ? to : to - previousBytes) / elapsedSeconds;
   };
@@ -171,15 +171,15 @@ function trafficOf(
  * Counts each pod's container restarts between the readings. Uses the runtime's attempt numbers, because the
  * pods' statuses are not updated while the node is partitioned.
  */
-function restartsOf(previousCounters: Counters | undefined, now: Counters): Map<string, number> {
+function restartsOf(previousCounters: Counters | undefined, currentCounters: Counters): Map<string, number> {
   const latestAttemptsOf = (containers: readonly ContainerStatus[]) => {
-    const latest = containers.toSorted((a, b) => a.attempt - b.attempt);
-    return new Map(latest.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
+    const sortedByAttempt = containers.toSorted((a, b) => a.attempt - b.attempt);
+    return new Map(sortedByAttempt.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
   };
   const previousAttempts = latestAttemptsOf(previousCounters?.containers ?? []);
   const restarts = new Map<string, number>();
-  for (const [key, { podSandboxId, attempt, createdAtMs }] of latestAttemptsOf(now.containers)) {
-    const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
+  for (const [key, { podSandboxId, attempt, createdAtMs }] of latestAttemptsOf(currentCounters.containers)) {
+    const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= currentCounters.snapshot.kubelet.startedAtMs;
     const count =
       previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (previousAttempts.get(key)?.attempt ?? 0);
     restarts.set(podSandboxId, (restarts.get(podSandboxId) ?? 0) + Math.max(0, count));

@@ -39,13 +39,13 @@ export class UsageSampler {
   /** Measures containers that have just started, so that they have a data point even if they exit soon. */
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#dependencies;
-    if (!journal.isKept || this.#initialSamples.length >= initialSamplesMax) return;
-    await this.#measureStarted(ids).catch((error: unknown) =>
+    if (!journal.isEnabled || this.#initialSamples.length >= initialSamplesMax) return;
+    await this.#measureNewContainers(ids).catch((error: unknown) =>
       log.warn({ error }, 'new containers could not be measured'),
     );
   }
 
-  async #measureStarted(ids: readonly string[]): Promise<void> {
+  async #measureNewContainers(ids: readonly string[]): Promise<void> {
     const { runtime } = this.#dependencies;
     const stats = await runtime.ListContainerStats({ ids });
     const podIdentities = this.#identitiesOf(await runtime.ListPodSandbox());
@@ -57,9 +57,9 @@ export class UsageSampler {
 
   async recordSnapshot(timeMs: number, snapshot: StatsSnapshot): Promise<void> {
     const { world, journal, runtime, pods, allocatable, nodeInterface } = this.#dependencies;
-    if (!journal.isKept) return;
+    if (!journal.isEnabled) return;
     const initialSamples = this.#initialSamples.splice(0);
-    const now: Counters = {
+    const currentCounters: Counters = {
       atMs: world.clock.monotonicMs(),
       snapshot,
       nodeInterface: nodeInterface?.(),
@@ -70,13 +70,13 @@ export class UsageSampler {
     const podIdentities = [...this.#identities.values()];
     const rates = ratesOf({
       previousCounters: this.#previousCounters,
-      now,
+      currentCounters,
       initialSamples,
       podIdentities,
       pods: pods(),
       allocatable,
     });
-    this.#previousCounters = now;
+    this.#previousCounters = currentCounters;
     journal.add('usage', JSON.stringify(sampleOf({ scope: 'nodes', timeMs }, [rates.node])));
     if (rates.pods.length === 0) return;
     journal.add(

@@ -53,7 +53,7 @@ export class LogCatalogue {
     this.runtime = withOverrides(runtime, {
       ListContainers: async (podSandboxId) => {
         const containers = await runtime.ListContainers(podSandboxId);
-        this.#observe(containers);
+        this.#syncWithContainers(containers);
         return containers;
       },
       RemoveContainer: async (id) => {
@@ -67,8 +67,8 @@ export class LogCatalogue {
       },
       RemovePodSandbox: async (id) => {
         await runtime.StopPodSandbox(id);
-        const isOfPod = (containerId: string) => containerId.startsWith(`${id}_`);
-        await this.#remove(await runtime.ListContainers(id), isOfPod, () => runtime.RemovePodSandbox(id));
+        const belongsToPod = (containerId: string) => containerId.startsWith(`${id}_`);
+        await this.#remove(await runtime.ListContainers(id), belongsToPod, () => runtime.RemovePodSandbox(id));
       },
     });
   }
@@ -84,7 +84,7 @@ export class LogCatalogue {
    * Returns the log's pod and container metadata, with the pod's current labels, or its last known labels if
    * the pod was deleted.
    */
-  originOf(log: ContainerLog): ContainerOrigin {
+  refreshOrigin(log: ContainerLog): ContainerOrigin {
     const origin = this.#withPodMetadata(log.origin);
     if (JSON.stringify(origin) === JSON.stringify(log.origin)) return origin;
     log.origin = origin;
@@ -105,23 +105,23 @@ export class LogCatalogue {
     await this.#trimming;
   }
 
-  #observe(containers: readonly ContainerStatus[]): void {
+  #syncWithContainers(containers: readonly ContainerStatus[]): void {
     for (const { id, state } of containers) {
       const log = this.#logsByContainerId.get(id);
       if (log?.state !== 'running' || state !== 'CONTAINER_EXITED') continue;
       log.state = 'ended';
       this.#notify(log);
     }
-    if (containers.some((container) => this.#isNew(container))) void this.#enqueue(() => this.#addNewLogs(containers));
+    if (containers.some((container) => this.#hasUntrackedLog(container))) void this.#enqueue(() => this.#addNewLogs(containers));
   }
 
-  #isNew({ id, state, logPath }: ContainerStatus): boolean {
+  #hasUntrackedLog({ id, state, logPath }: ContainerStatus): boolean {
     return state !== 'CONTAINER_CREATED' && logPath !== '' && !this.#logsByContainerId.has(id);
   }
 
   async #addNewLogs(containers: readonly ContainerStatus[]): Promise<void> {
     const { world, runtime, nodeName } = this.#options;
-    const newContainers = containers.filter((container) => this.#isNew(container));
+    const newContainers = containers.filter((container) => this.#hasUntrackedLog(container));
     const sandboxes = newContainers.length === 0 ? [] : await runtime.ListPodSandbox();
     for (const container of newContainers) {
       const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
@@ -151,7 +151,7 @@ export class LogCatalogue {
         state: container.state === 'CONTAINER_EXITED' ? 'ended' : 'running',
       };
       this.#logsByContainerId.set(container.id, log);
-      this.originOf(log);
+      this.refreshOrigin(log);
       this.#notify(log);
     }
   }

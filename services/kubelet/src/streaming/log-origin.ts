@@ -12,10 +12,10 @@ const labelsLengthMax = 4_096;
  * on them.
  */
 export function describePod({ metadata }: Pod): Pick<ContainerOrigin, 'labels' | 'owners'> {
-  let length = 0;
+  let totalLength = 0;
   const labels = Object.entries(metadata.labels ?? {}).filter(([key, value]) => {
-    length += key.length + value.length;
-    return length <= labelsLengthMax;
+    totalLength += key.length + value.length;
+    return totalLength <= labelsLengthMax;
   });
   return { labels: Object.fromEntries(labels), owners: ownersOf(metadata) };
 }
@@ -29,7 +29,7 @@ function ownersOf({ ownerReferences = [], labels = {} }: Pod['metadata']): strin
   if (controller === undefined) return [];
   const { kind, name } = controller;
   const suffix = `-${labels['pod-template-hash']}`;
-  const isOfDeployment = kind === 'ReplicaSet' && name.endsWith(suffix);
-  const deployment = isOfDeployment ? [`deployment/${name.slice(0, -suffix.length)}`] : [];
+  const belongsToDeployment = kind === 'ReplicaSet' && name.endsWith(suffix);
+  const deployment = belongsToDeployment ? [`deployment/${name.slice(0, -suffix.length)}`] : [];
   return [`${kind.toLowerCase()}/${name}`, ...deployment];
 }

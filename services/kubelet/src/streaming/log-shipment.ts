@@ -30,7 +30,7 @@ const retryMs = 5_000;
 export interface ShipmentDependencies {
   readonly world: World;
   readonly log: Logger;
-  readonly catalogue: Pick<LogCatalogue, 'follow' | 'originOf' | 'release'>;
+  readonly catalogue: Pick<LogCatalogue, 'follow' | 'refreshOrigin' | 'release'>;
   readonly watchOnce: WatchOnce;
 }
 
@@ -46,7 +46,7 @@ interface Tail {
 }
 
 /** Serves the containers' logs to history-0. packages/history/src/container-logs.ts has the protocol. */
-export function logShipmentService(dependencies: ShipmentDependencies): WireService {
+export function createLogShipmentService(dependencies: ShipmentDependencies): WireService {
   return {
     stream: { [containerLogsMethod]: (stream) => new Shipment(dependencies, stream).run() },
     authorize: requireOperator,
@@ -159,7 +159,7 @@ class Shipment {
       const { payload = noBytes, fromMs = nowMs, toMs = nowMs } = lines ?? {};
       tail.sequence += 1;
       const cursor = { position: joiner.position, number: tail.sequence };
-      const origin = catalogue.originOf(tail.log);
+      const origin = catalogue.refreshOrigin(tail.log);
       this.#send({ type: 'lines', id, origin, cursor, fromMs, toMs, dropped }, payload);
     }
     if (!isAtEnd) return false;

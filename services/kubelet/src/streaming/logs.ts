@@ -1,7 +1,7 @@
 import { noBytes, type StreamHandler, WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { type LogEntry, type LogStream, logTime } from '../log/entry.js';
+import { type LogEntry, type LogStream, formatLogTime } from '../log/entry.js';
 import { LogReader } from '../log/reader.js';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import { waitForLogStart } from '../runtime/log-writer.js';
@@ -85,16 +85,16 @@ export async function selectRun(
   const runs = (await dependencies.runtime.ListContainers(uid))
     .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
     .sort((a, b) => b.attempt - a.attempt);
-  const [latest, previousRun] = runs;
+  const [latestRun, previousRun] = runs;
   const invalidArgumentError = (text: string) => new WireError('invalidArgument', text);
   if (previous) {
     // While the container waits for its restart, the run that has exited is
     // already the previous one (lastState).
-    const run = waitingReason !== undefined && latest?.state === 'CONTAINER_EXITED' ? latest : previousRun;
+    const run = waitingReason !== undefined && latestRun?.state === 'CONTAINER_EXITED' ? latestRun : previousRun;
     if (run !== undefined) return run;
     throw invalidArgumentError(`previous terminated container "${container}" in pod "${pod}" not found`);
   }
-  if (latest !== undefined) return latest;
+  if (latestRun !== undefined) return latestRun;
   const reason = waitingReason ?? 'ContainerCreating';
   throw invalidArgumentError(
     `container "${container}" in pod "${pod}" is waiting to start: ${waitingTexts[reason] ?? reason}`,
@@ -118,7 +118,7 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
       if (options.tailLines !== undefined) await reader.seekTail(options.tailLines);
       const formatter = new LogFormatter(options);
       let bytesLeft = options.limitBytes;
-      let isFinished = false;
+      let hasExited = false;
       while (!signal.aborted && bytesLeft > 0) {
         const entries = await reader.next();
         if (entries.length > 0) {
@@ -128,10 +128,10 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
           await stream.writable();
           continue;
         }
-        if (!options.follow || isFinished) return;
+        if (!options.follow || hasExited) return;
         // Read the state first, so that the last read of the log includes everything written before the exit.
-        isFinished = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
-        if (!isFinished) await world.timers.sleep(followPollMs);
+        hasExited = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
+        if (!hasExited) await world.timers.sleep(followPollMs);
       }
     } finally {
       await reader.close();
@@ -148,18 +148,18 @@ export class LogFormatter {
 
   constructor(options: Pick<LogOptions, 'timestamps' | 'sinceMs' | 'stream'>) {
     this.#options = options;
-    this.#since = options.sinceMs === undefined ? '' : logTime(options.sinceMs);
+    this.#since = options.sinceMs === undefined ? '' : formatLogTime(options.sinceMs);
   }
 
   format(entries: readonly LogEntry[]): Uint8Array {
     const { timestamps, stream } = this.#options;
-    const out: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     for (const entry of entries) {
       if (entry.time < this.#since || (stream !== undefined && entry.stream !== stream)) continue;
-      if (timestamps && this.#atLineStart) out.push(Buffer.from(`${entry.time} `));
-      out.push(entry.content);
+      if (timestamps && this.#atLineStart) chunks.push(Buffer.from(`${entry.time} `));
+      chunks.push(entry.content);
       this.#atLineStart = entry.endsLine;
     }
-    return Buffer.concat(out);
+    return Buffer.concat(chunks);
   }
 }

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { UnaryHandler } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import { kubeletMetrics, resourceMetrics, statsSummary } from '../stats/pages.js';
+import { formatKubeletMetrics, resourceMetrics, statsSummary } from '../stats/pages.js';
 import type { StatsSnapshot } from '../stats/snapshot.js';
 
 const plainTextType = 'text/plain; charset=utf-8';
@@ -18,7 +18,7 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
     type: 'application/json',
     text: JSON.stringify(statsSummary(snapshot)),
   }),
-  '/metrics': (snapshot) => ({ type: prometheusTextType, text: kubeletMetrics(snapshot) }),
+  '/metrics': (snapshot) => ({ type: prometheusTextType, text: formatKubeletMetrics(snapshot) }),
   '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: resourceMetrics(snapshot) }),
 };
 
@@ -26,7 +26,7 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
  * Serves the kubelet's HTTP endpoints, such as /healthz, /pods and /metrics. The apiserver forwards
  * `nodes/NAME/proxy` requests here through the `kubelet.page` RPC.
  */
-export function kubeletPage(
+export function httpEndpointHandler(
   listPods: () => readonly Pod[],
   stats?: () => Promise<StatsSnapshot>,
   metrics?: KubeletMetrics,
@@ -39,7 +39,7 @@ export function kubeletPage(
       .replace(/[?].*$/, '')
       .replace(/\/$/, '');
     if (page === '/healthz') return respond(200, plainTextType, 'ok');
-    if (`${page}/`.startsWith('/logs/')) return logPage(page.slice('/logs/'.length), readLog);
+    if (`${page}/`.startsWith('/logs/')) return serveNodeLogs(page.slice('/logs/'.length), readLog);
     if (page === '/pods') {
       const podList = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
       return respond(200, 'application/json', JSON.stringify(podList));
@@ -55,14 +55,14 @@ export function kubeletPage(
 }
 
 /** Serves /logs/. Query parameters are ignored, as with Kubernetes' default `enableSystemLogQuery: false`. */
-async function logPage(path: string, readLog: LogReader | undefined) {
+async function serveNodeLogs(path: string, readLog: LogReader | undefined) {
   // A simulated node has no files, and responds like a kubelet with `enableSystemLogHandler: false`.
   if (readLog === undefined) return respond(405, plainTextType, 'logs endpoint is disabled.\n');
   const entry = await readLog(path);
   if (entry === undefined) return respond(404, plainTextType, '404 page not found\n');
   if (entry instanceof Uint8Array) return { head: { code: 200, contentType: plainTextType }, payload: entry };
-  const links = entry.map(encodeURI).map((name) => `<a href="${name}">${name}</a>\n`);
-  return respond(200, 'text/html; charset=utf-8', `<!doctype html>\n<pre>\n${links.join('')}</pre>\n`);
+  const htmlLinks = entry.map(encodeURI).map((name) => `<a href="${name}">${name}</a>\n`);
+  return respond(200, 'text/html; charset=utf-8', `<!doctype html>\n<pre>\n${htmlLinks.join('')}</pre>\n`);
 }
 
 function respond(code: number, contentType: string, text: string) {

@@ -30,19 +30,19 @@ export const originPath = (logPath: string) => `${logPath}.origin`;
 /** Keeps the logs of removed containers, in `ID/log`, until history-0 has stored them. */
 export class RemovedLogs {
   readonly #world: World;
-  readonly #log: Logger;
+  readonly #logger: Logger;
   readonly #directory: string;
   /** The logs with their sizes, in the order in which their containers were removed. */
-  readonly #logs = new Map<ContainerLog, number>();
+  readonly #bytesByLog = new Map<ContainerLog, number>();
 
   constructor(world: World, log: Logger, directory: string) {
     this.#world = world;
-    this.#log = log;
+    this.#logger = log;
     this.#directory = directory;
   }
 
   list(): ContainerLog[] {
-    return [...this.#logs.keys()];
+    return [...this.#bytesByLog.keys()];
   }
 
   /** Finds the logs that an earlier kubelet has left. */
@@ -52,7 +52,7 @@ export class RemovedLogs {
       const path = `${this.#directory}/${id}/log`;
       const origin = await readRecord<ContainerOrigin>(this.#world, originPath(path));
       if (origin === undefined || !(await disk.exists(path))) await disk.remove(`${this.#directory}/${id}`);
-      else this.#logs.set({ id, path, origin, state: 'removed' }, await this.#measureLog(path));
+      else this.#bytesByLog.set({ id, path, origin, state: 'removed' }, await this.#measureLog(path));
     }
   }
 
@@ -69,30 +69,30 @@ export class RemovedLogs {
     await disk.rename(log.path, path);
     log.path = path;
     log.state = 'removed';
-    this.#logs.set(log, bytes);
+    this.#bytesByLog.set(log, bytes);
   }
 
   async delete(log: ContainerLog): Promise<void> {
-    if (this.#logs.delete(log)) await this.#world.disk.remove(`${this.#directory}/${log.id}`);
+    if (this.#bytesByLog.delete(log)) await this.#world.disk.remove(`${this.#directory}/${log.id}`);
   }
 
   /** Applies the limits. Calls must not overlap. */
   async trim(): Promise<void> {
     for (const log of this.list().slice(0, -logsMax)) {
       const { namespace, pod, container } = log.origin;
-      this.#log.warn(
+      this.#logger.warn(
         { pod: `${namespace}/${pod}`, container },
         'a log is deleted before history-0 has read it',
       );
       await this.delete(log);
     }
-    while ([...this.#logs.values()].reduce((sum, bytes) => sum + bytes, 0) > totalBytesMax) {
-      const [largest] = [...this.#logs].reduce((most, entry) => (entry[1] > most[1] ? entry : most));
-      const [oldest] = await partsOf(this.#world, largest.path);
+    while ([...this.#bytesByLog.values()].reduce((sum, bytes) => sum + bytes, 0) > totalBytesMax) {
+      const [largestLog] = [...this.#bytesByLog].reduce((largestEntry, entry) => (entry[1] > largestEntry[1] ? entry : largestEntry));
+      const [oldestPart] = await partsOf(this.#world, largestLog.path);
       // history-0 may have stored and released the log meanwhile.
-      if (oldest !== undefined) await unlessAbsent(removePart(this.#world, largest.path, oldest));
-      const bytes = await this.#measureLog(largest.path);
-      if (this.#logs.has(largest)) this.#logs.set(largest, bytes);
+      if (oldestPart !== undefined) await unlessAbsent(removePart(this.#world, largestLog.path, oldestPart));
+      const bytes = await this.#measureLog(largestLog.path);
+      if (this.#bytesByLog.has(largestLog)) this.#bytesByLog.set(largestLog, bytes);
     }
   }
 

@@ -7,10 +7,10 @@ import {
   linePrefixBytes,
 } from '@kubelab/history/container-logs';
 import { noBytes, type WireStream } from '@kubelab/wire';
-import { logShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
+import { createLogShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
 
 /** Returns the lines of a payload as `STREAM TEXT`, with one character for each byte. */
-export function linesOf(payload: Uint8Array = noBytes): string[] {
+export function decodeLines(payload: Uint8Array = noBytes): string[] {
   const lines = Buffer.from(payload).toString('latin1').split('\n').slice(0, -1);
   return lines.map((line) => `${line[linePrefixBytes - 1]} ${line.slice(linePrefixBytes)}`);
 }
@@ -41,7 +41,7 @@ export class LogCollector {
         const message = (head ?? {}) as KubeletMessage;
         const { id } = message;
         const cursor = this.messages.findLast((storedMessage) => storedMessage.id === id)?.cursor ?? null;
-        if (message.type === 'lines') this.messages.push({ lines: linesOf(payload), ...message });
+        if (message.type === 'lines') this.messages.push({ lines: decodeLines(payload), ...message });
         else respond(message.type === 'ask' ? { type: 'resume', id, cursor } : { type: 'stored', id });
         return true;
       },
@@ -54,7 +54,7 @@ export class LogCollector {
     };
     const peer = { commonName: 'kubelab:history', organizations: [] };
     const context = { method: containerLogsMethod, peer, from: 'history-0', trace: undefined, signal };
-    const handler = logShipmentService(dependencies).stream?.[containerLogsMethod];
+    const handler = createLogShipmentService(dependencies).stream?.[containerLogsMethod];
     const served = handler?.(stream, { head: {}, payload: noBytes }, context);
     return async () => {
       responses.end();

@@ -1,9 +1,9 @@
 import t from 'tap';
-import { contentBytesMax, encodeEntries, logTime, parseEntries, tailOffset } from '../../src/log/entry.js';
+import { contentBytesMax, encodeEntries, formatLogTime, parseEntries, tailOffset } from '../../src/log/entry.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (data: Uint8Array) => new TextDecoder().decode(data);
-const time = logTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
+const time = formatLogTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
 const encodeStdout = (content: string) =>
   new Uint8Array(Buffer.concat(encodeEntries('stdout', time, toBytes(content))));
 

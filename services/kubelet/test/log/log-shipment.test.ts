@@ -5,21 +5,21 @@ import { appendFileSync, readdirSync, writeFileSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { encodeEntries, type LogStream, logTime } from '../../src/log/entry.js';
+import { encodeEntries, type LogStream, formatLogTime } from '../../src/log/entry.js';
 import { LineJoiner, lineBytesMax } from '../../src/log/line-joiner.js';
 import { removePart } from '../../src/log/parts.js';
 import { readLogChunk } from '../../src/log/read-step.js';
 import { watchOnce } from '../../src/log/watch.adapter.js';
 import { describePod } from '../../src/streaming/log-origin.js';
-import { logShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
+import { createLogShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
 import { type ContainerLog, RemovedLogs } from '../../src/streaming/removed-logs.js';
 import { eventually, log, shellPod, world } from '../cluster.js';
-import { LogCollector, linesOf } from './log-collector.js';
+import { LogCollector, decodeLines } from './log-collector.js';
 
 const encodeLog = (stream: LogStream, text: string, timeMs = 1_000) =>
-  Buffer.concat(encodeEntries(stream, logTime(timeMs), Buffer.from(text, 'latin1')));
+  Buffer.concat(encodeEntries(stream, formatLogTime(timeMs), Buffer.from(text, 'latin1')));
 
-function logOf(pod: string, path = `/${pod}/log`): ContainerLog {
+function createContainerLog(pod: string, path = `/${pod}/log`): ContainerLog {
   const origin = {
     namespace: 'default',
     pod,
@@ -56,7 +56,7 @@ function simulatedNode({ isWatched = true } = {}) {
         for (const containerLog of logs.values()) listener(containerLog);
         return () => void listeners.delete(listener);
       },
-      originOf: ({ origin }) => origin,
+      refreshOrigin: ({ origin }) => origin,
       release: async ({ id }) => void logs.delete(id),
     },
     watchOnce: (path, onChange) => {
@@ -74,7 +74,7 @@ function simulatedNode({ isWatched = true } = {}) {
     return result;
   };
   const setState = (pod: string, state: ContainerLog['state']) => {
-    const containerLog = Object.assign(logs.get(pod) ?? logOf(pod), { state });
+    const containerLog = Object.assign(logs.get(pod) ?? createContainerLog(pod), { state });
     logs.set(pod, containerLog);
     for (const listener of listeners) listener(containerLog);
   };
@@ -112,7 +112,7 @@ t.test('stdout and stderr lines are reassembled correctly wherever reading resum
     for (const end of [splitOffset, splitOffset + 50, data.length]) {
       const joiner = new LineJoiner(position);
       joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
-      lines.push(...linesOf(joiner.take()?.payload));
+      lines.push(...decodeLines(joiner.take()?.payload));
       position = joiner.position;
     }
     if (lines.join() !== expectedLines.join()) t.strictSame(lines, expectedLines, `cut at ${splitOffset}`);
@@ -128,11 +128,11 @@ t.test("containerd's times, endless lines and damaged entries", (t) => {
     0,
   );
   const { payload, fromMs, toMs } = joiner.take() ?? {};
-  t.strictSame(linesOf(payload), ['e zone', 'o ', 'o rest']);
+  t.strictSame(decodeLines(payload), ['e zone', 'o ', 'o rest']);
   t.strictSame([fromMs, toMs], [Date.UTC(2026, 0, 2, 3, 4, 5, 670), Date.UTC(2026, 0, 2, 3, 4, 6)]);
   joiner.read(encodeLog('stdout', `${'x'.repeat(2 * lineBytesMax + 5)}\n`), 0);
   t.strictSame(
-    linesOf(joiner.take()?.payload).map(({ length }) => length - 2),
+    decodeLines(joiner.take()?.payload).map(({ length }) => length - 2),
     [lineBytesMax, lineBytesMax, 5],
   );
   t.end();
@@ -145,7 +145,7 @@ t.test('a long line is split into marked parts of whole characters, wherever rea
   for (let end = 0, position = ''; end < data.length + 9_000; end += 9_000) {
     const joiner = new LineJoiner(position);
     joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
-    parts.push(...linesOf(joiner.take()?.payload));
+    parts.push(...decodeLines(joiner.take()?.payload));
     position = joiner.position;
   }
   t.strictSame(
@@ -242,7 +242,7 @@ t.test('a watch reports the first write to a real log, but no reads', async (t) 
 });
 
 t.test('only operators may read the logs', (t) => {
-  const { authorize } = logShipmentService(simulatedNode().dependencies);
+  const { authorize } = createLogShipmentService(simulatedNode().dependencies);
   t.throws(() => authorize?.({ commonName: 'alice', organizations: [] }, 'kubelet.logs'), {
     code: 'permissionDenied',
   });
@@ -256,7 +256,7 @@ t.test(
     const part = encodeLog('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
     for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
     const logsBeforeRestart = new RemovedLogs(world, log, `${directory}/removed`);
-    for (const pod of ['small', 'large']) await logsBeforeRestart.add(logOf(pod, `${directory}/${pod}/log`));
+    for (const pod of ['small', 'large']) await logsBeforeRestart.add(createContainerLog(pod, `${directory}/${pod}/log`));
     const logsAfterRestart = new RemovedLogs(world, log, `${directory}/removed`);
     await logsAfterRestart.load();
     await logsAfterRestart.trim();

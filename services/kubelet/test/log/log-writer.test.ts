@@ -5,7 +5,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import t, { type Test } from 'tap';
 import { countLines } from '../../src/log/entry.js';
 import { readRemovedParts } from '../../src/log/parts.js';
-import { LogReader, logTail } from '../../src/log/reader.js';
+import { LogReader, readLogTail } from '../../src/log/reader.js';
 import { logPartsMax } from '../../src/log/writer.adapter.js';
 import { LogWriterProcess, stopLogWriter, waitForLogDrain } from '../../src/runtime/log-writer.js';
 import { readRecord } from '../../src/runtime/process/files.js';
@@ -45,7 +45,7 @@ async function startWriter(t: Test) {
     containerCount += 1;
     const directory = `${dataDirectory}/pods/p/containers/c_${containerCount}`;
     mkdirSync(directory, { recursive: true });
-    const shim = shimCommand({ directory, input: '', logWriter: writer.controlPipe }, ['/bin/sh', '-c', script]);
+    const shim = shimCommand({ directory, stdinPipe: '', logWriterPipe: writer.controlPipe }, ['/bin/sh', '-c', script]);
     const child = spawn(shim.command, shim.args, {
       env,
       detached: true,
@@ -83,7 +83,7 @@ t.test('environment variables of the container and its shim are separate', async
   await exited;
   t.equal(Buffer.from(await world.disk.readFile(`${directory}/exit`)).toString(), '3');
   await waitUntilDrained(directory);
-  t.equal(await logTail(world, `${directory}/log`, 1), '/nowhere  mine\n');
+  t.equal(await readLogTail(world, `${directory}/log`, 1), '/nowhere  mine\n');
 });
 
 t.test('when a log writer is killed, another one continues without losing lines', async (t) => {
@@ -92,7 +92,7 @@ t.test('when a log writer is killed, another one continues without losing lines'
   const { directory, exited } = runContainer(
     `echo before; while [ ! -e ${triggerFile} ]; do sleep 0.02; done; echo after`,
   );
-  const readLog = () => logTail(world, `${directory}/log`, 10);
+  const readLog = () => readLogTail(world, `${directory}/log`, 10);
   while ((await readLog()) !== 'before\n') await world.timers.sleep(10);
   await killWriter(dataDirectory);
   const secondContainer = runContainer('echo said while nobody wrote');
@@ -102,7 +102,7 @@ t.test('when a log writer is killed, another one continues without losing lines'
   await Promise.all([exited, secondContainer.exited]);
   await Promise.all([directory, secondContainer.directory].map(waitUntilDrained));
   t.equal(await readLog(), 'before\nafter\n');
-  t.equal(await logTail(world, `${secondContainer.directory}/log`, 10), 'said while nobody wrote\n');
+  t.equal(await readLogTail(world, `${secondContainer.directory}/log`, 10), 'said while nobody wrote\n');
 });
 
 t.test('a new log writer removes the pipes of a container that exited as the old writer died', async (t) => {
@@ -134,7 +134,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
     }
   await reader.close();
   t.equal(linesRead, lineCount);
-  const tailLines = (await logTail(world, `${directory}/log`, lineCount - 1)).split('\n');
+  const tailLines = (await readLogTail(world, `${directory}/log`, lineCount - 1)).split('\n');
   t.strictSame([Number(tailLines[0]), tailLines.length], [2, lineCount]);
   const written = 4_000;
   const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);

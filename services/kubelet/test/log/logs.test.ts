@@ -2,12 +2,12 @@
 
 import { noBytes, WireError } from '@kubelab/wire';
 import t from 'tap';
-import { encodeEntries, logTime } from '../../src/log/entry.js';
+import { encodeEntries, formatLogTime } from '../../src/log/entry.js';
 import { createLogHandler, type LogDependencies } from '../../src/streaming/logs.js';
 import {
   eventually,
   freshDirectory,
-  main,
+  mainContainerStatus,
   PodApi,
   shellPod,
   startKubelet,
@@ -34,7 +34,7 @@ t.test('--previous finds the exited container even if its back-off ends during t
   const logPath = `${freshDirectory()}-log`;
   t.teardown(() => world.disk.remove(logPath));
   await world.disk.makeDirectory(logPath);
-  const entries = encodeEntries('stdout', logTime(0), new TextEncoder().encode('first\n'));
+  const entries = encodeEntries('stdout', formatLogTime(0), new TextEncoder().encode('first\n'));
   await world.disk.writeFileAtomic(`${logPath}/0`, Buffer.concat(entries));
   let waitingReason: string | undefined = 'CrashLoopBackOff';
   const exitedStatus = { ...baseStatus, attempt: 0, state: 'CONTAINER_EXITED' as const, logPath };
@@ -103,33 +103,33 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   api.putPod(shellPod('crashes', 'echo first; exit 1'));
   api.putPod(shellPod('unpulled', 'true', {}, { image: 'absent' }));
   api.putPod(shellPod('calm', 'exec sleep 30'));
-  const logs = (options: object = {}) => queryLogs(dependenciesOf(kubelet), 'talks', options);
-  while ((await logs()).text.length < 8) await world.timers.sleep(50);
+  const readLogs = (options: object = {}) => queryLogs(dependenciesOf(kubelet), 'talks', options);
+  while ((await readLogs()).text.length < 8) await world.timers.sleep(50);
   await world.timers.sleep(1_100);
   const [sandbox] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'talks');
   await world.disk.writeFileAtomic(`${sandbox?.directory}/go`, '');
-  while ((await logs()).text.length < 14) await world.timers.sleep(50);
+  while ((await readLogs()).text.length < 14) await world.timers.sleep(50);
 
-  t.equal((await logs()).text, 'one\ntwo\nthree\n');
-  t.equal((await logs({ tailLines: '2' })).text, 'two\nthree\n');
-  t.equal((await logs({ limitBytes: '5' })).text, 'one\nt');
-  t.equal((await logs({ stream: 'Stderr' })).text, 'two\n');
-  t.equal((await logs({ stream: 'Stdout' })).text, 'one\nthree\n');
-  const stamped = (await logs({ timestamps: 'true' })).text;
+  t.equal((await readLogs()).text, 'one\ntwo\nthree\n');
+  t.equal((await readLogs({ tailLines: '2' })).text, 'two\nthree\n');
+  t.equal((await readLogs({ limitBytes: '5' })).text, 'one\nt');
+  t.equal((await readLogs({ stream: 'Stderr' })).text, 'two\n');
+  t.equal((await readLogs({ stream: 'Stdout' })).text, 'one\nthree\n');
+  const stamped = (await readLogs({ timestamps: 'true' })).text;
   t.match(stamped, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
   const timesMs = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
   const [firstLineAtMs = 0, , third = 0] = timesMs;
   t.ok(third - firstLineAtMs >= 1_000, 'the third line came later');
-  t.equal((await logs({ sinceTime: new Date(firstLineAtMs + 500).toISOString() })).text, 'three\n');
-  t.equal((await logs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
+  t.equal((await readLogs({ sinceTime: new Date(firstLineAtMs + 500).toISOString() })).text, 'three\n');
+  t.equal((await readLogs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
   const tailed = { sinceTime: new Date(firstLineAtMs + 500).toISOString(), tailLines: '2', timestamps: 'true' };
-  t.match((await logs(tailed)).text, /^\S+Z three\n$/, 'tailLines and sinceTime both apply');
-  t.match((await logs({ sinceTime: 'x' })).error, /is not a time/);
-  t.match((await logs({ sinceSeconds: '1', sinceTime: tailed.sinceTime })).error, /at most one of/);
+  t.match((await readLogs(tailed)).text, /^\S+Z three\n$/, 'tailLines and sinceTime both apply');
+  t.match((await readLogs({ sinceTime: 'x' })).error, /is not a time/);
+  t.match((await readLogs({ sinceSeconds: '1', sinceTime: tailed.sinceTime })).error, /at most one of/);
 
   await eventually(
     'it crashed',
-    () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
+    () => mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
   );
   const previous = await queryLogs(dependenciesOf(kubelet), 'crashes', { previous: 'true' });
   t.strictSame(
@@ -143,7 +143,7 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   );
   await eventually(
     'unpulled',
-    () => main(api.pod('unpulled'))?.state?.waiting?.reason === 'ImagePullBackOff',
+    () => mainContainerStatus(api.pod('unpulled'))?.state?.waiting?.reason === 'ImagePullBackOff',
   );
   t.equal(
     (await queryLogs(dependenciesOf(kubelet), 'unpulled')).error,

@@ -14,7 +14,7 @@ const withRequests = (requests: object) => ({
 const withHostPort = (port: object) => ({
   containers: [{ name: 'main', image: 'web', ports: [{ containerPort: 80, hostPort: 8080, ...port }] }],
 });
-const outcome = (kubelet: VirtualKubelet, name: string) => {
+const statusOf = (kubelet: VirtualKubelet, name: string) => {
   const { phase, reason, message } = kubelet.pod(name)?.status ?? {};
   return [phase, reason, message];
 };
@@ -28,9 +28,9 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.addPod('two', withHostPort({ hostIP: '127.0.0.1' }));
   kubelet.addPod('udp', withHostPort({ protocol: 'UDP' }));
   await kubelet.advanceTime(1_000);
-  t.strictSame(outcome(kubelet, 'one'), runningStatus);
-  t.strictSame(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
-  t.strictSame(outcome(kubelet, 'udp'), runningStatus);
+  t.strictSame(statusOf(kubelet, 'one'), runningStatus);
+  t.strictSame(statusOf(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
+  t.strictSame(statusOf(kubelet, 'udp'), runningStatus);
   t.ok(kubelet.events().includes('NodePorts: Predicate NodePorts failed'));
   t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
   kubelet.remove('one', 0);
@@ -38,7 +38,7 @@ t.test('a host port is used by one pod only', async (t) => {
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
   kubelet.addPod('next', withHostPort({}));
   await kubelet.advanceTime(1_000);
-  t.strictSame(outcome(kubelet, 'next'), runningStatus, 'the port is free');
+  t.strictSame(statusOf(kubelet, 'next'), runningStatus, 'the port is free');
 });
 
 t.test("a pod's requests must fit into the capacity that the other pods leave free", async (t) => {
@@ -52,21 +52,21 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   await kubelet.advanceTime(1_000);
   const messagePrefix = "Node didn't have enough resource:";
   t.strictSame(
-    outcome(kubelet, 'cpu'),
+    statusOf(kubelet, 'cpu'),
     rejected('OutOfcpu', `${messagePrefix} cpu, requested: 1000, used: 1500, capacity: 2000`),
   );
   t.strictSame(
-    outcome(kubelet, 'memory'),
+    statusOf(kubelet, 'memory'),
     rejected('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
   );
-  t.strictSame(outcome(kubelet, 'critical'), runningStatus);
+  t.strictSame(statusOf(kubelet, 'critical'), runningStatus);
   kubelet.addPod('third', {});
   await kubelet.advanceTime(1_000);
   kubelet.addPod('fourth', {});
   await kubelet.advanceTime(1_000);
-  t.strictSame(outcome(kubelet, 'third'), runningStatus, 'a pod without requests fits on a full node');
+  t.strictSame(statusOf(kubelet, 'third'), runningStatus, 'a pod without requests fits on a full node');
   t.strictSame(
-    outcome(kubelet, 'fourth'),
+    statusOf(kubelet, 'fourth'),
     rejected('OutOfpods', `${messagePrefix} pods, requested: 1, used: 3, capacity: 3`),
   );
 });
@@ -80,29 +80,29 @@ t.test('the requests of terminated pods do not use up capacity', async (t) => {
   t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
   kubelet.addPod('two', withRequests({ cpu: '2' }));
   await kubelet.advanceTime(1_000);
-  t.strictSame(outcome(kubelet, 'two'), runningStatus);
+  t.strictSame(statusOf(kubelet, 'two'), runningStatus);
 });
 
 t.test('the latest labels of the node must match the selector', async (t) => {
   const kubelet = virtualKubelet(allocatable);
   t.teardown(() => kubelet.stop());
-  const label = (disk: string) =>
+  const setDiskLabel = (disk: string) =>
     kubelet.api.put('nodes', {
       apiVersion: 'v1',
       kind: 'Node',
       metadata: { name: 'node-1', labels: { disk } },
     });
-  label('slow');
+  setDiskLabel('slow');
   kubelet.addPod('one', { nodeSelector: { disk: 'fast' } });
   await kubelet.advanceTime(1_000);
-  t.strictSame(outcome(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
-  label('fast');
+  t.strictSame(statusOf(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
+  setDiskLabel('fast');
   kubelet.addPod('two', { nodeSelector: { disk: 'fast' } });
   await kubelet.advanceTime(1_000);
-  t.strictSame(outcome(kubelet, 'two'), runningStatus);
-  label('slow');
+  t.strictSame(statusOf(kubelet, 'two'), runningStatus);
+  setDiskLabel('slow');
   await kubelet.advanceTime(60_000);
-  t.strictSame(outcome(kubelet, 'two'), runningStatus, 'a label change does not affect a running pod');
+  t.strictSame(statusOf(kubelet, 'two'), runningStatus, 'a label change does not affect a running pod');
 });
 
 t.test('admission counts the host ports of pods that started before a kubelet restart', async (t) => {
@@ -129,7 +129,7 @@ t.test('admission counts the host ports of pods that started before a kubelet re
     allocatable: allocatable,
     events: { record: () => {} },
   });
-  const podState: PodSyncState = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
+  const podState: PodSyncState = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
   await admission.admit(createPod('new'), podState);
   t.equal(podState.failure?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
 });

@@ -32,18 +32,18 @@ t.test('a certificate signing request proves possession of the private key, for 
 });
 
 t.test('trust bundles are selected by labels, and concatenated without duplicates', async (t) => {
-  const long = pem(`${'A'.repeat(64)}\nAAAA`);
+  const multilinePem = pem(`${'A'.repeat(64)}\nAAAA`);
   const trustBundles = async () => [
     {
       ...createObject('ClusterTrustBundle', 'a', { labels: { live: 'yes' } }),
-      spec: { trustBundle: `note\n${long}` },
+      spec: { trustBundle: `note\n${multilinePem}` },
     },
-    { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + long } },
+    { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + multilinePem } },
   ];
   const readAnchors = (overrides: object) =>
     trustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
-  t.equal(await readAnchors({ labelSelector: {} }), long + pem('BBBB'));
-  t.equal(await readAnchors({ labelSelector: { matchLabels: { live: 'yes' } } }), long);
+  t.equal(await readAnchors({ labelSelector: {} }), multilinePem + pem('BBBB'));
+  t.equal(await readAnchors({ labelSelector: { matchLabels: { live: 'yes' } } }), multilinePem);
   t.equal(await readAnchors({ optional: true }), '');
   await t.rejects(readAnchors({}), /matched zero/);
 });

@@ -7,8 +7,8 @@ t.test(
   async (t) => {
     const directory = freshDirectory();
     await world.disk.makeDirectory(`${directory}/images/busybox`);
-    const image = JSON.stringify({ entrypoint: ['sh'], env: {}, workingDir: '' });
-    await world.disk.writeFileAtomic(`${directory}/images/busybox/image.json`, image);
+    const imageJson = JSON.stringify({ entrypoint: ['sh'], env: {}, workingDir: '' });
+    await world.disk.writeFileAtomic(`${directory}/images/busybox/image.json`, imageJson);
     const runtime = await openProcessRuntime(directory);
     t.teardown(async () => {
       await runtime.RemovePodSandbox('uid');

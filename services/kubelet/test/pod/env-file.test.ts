@@ -20,11 +20,11 @@ t.test('the format of a file with variables', async (t) => {
 });
 
 t.test('only small files within the volume are read', async (t) => {
-  const link = (target: string) => t.fixture('symlink', target);
+  const symlinkTo = (target: string) => t.fixture('symlink', target);
   const files = {
     env: 'text',
-    near: link('env'),
-    up: link('..'),
+    near: symlinkTo('env'),
+    up: symlinkTo('..'),
     folder: {},
     large: 'x'.repeat(2 ** 20 + 1),
   };

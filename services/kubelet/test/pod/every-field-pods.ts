@@ -12,7 +12,7 @@ interface FixtureOptions {
 
 const image = 'busybox';
 const sleep = ['sleep', '60'];
-const items = () => [{ key: 'key', path: 'key' }];
+const createKeyItems = () => [{ key: 'key', path: 'key' }];
 const createFieldRef = () => ({ fieldPath: 'metadata.name' });
 
 /**
@@ -118,16 +118,16 @@ function volumesOf({ directory }: FixtureOptions): Volume[] {
   const downwardAPI = () => ({ items: [{ path: 'name', fieldRef: createFieldRef() }] });
   const labelSelector = { matchExpressions: [{ key: 'a', operator: 'NotIn', values: ['b'] }] };
   const sources = [
-    { configMap: { name: 'source', items: items() } },
-    { secret: { name: 'source', items: items() } },
+    { configMap: { name: 'source', items: createKeyItems() } },
+    { secret: { name: 'source', items: createKeyItems() } },
     { downwardAPI: downwardAPI() },
     { serviceAccountToken: { path: 'token' } },
     { clusterTrustBundle: { signerName: 'example.com/a', labelSelector, path: 'ca' } },
     { podCertificate: { signerName: 'example.com/a', keyType: 'ED25519', keyPath: 'tls.key' } },
   ];
   return [
-    { name: 'config', configMap: { name: 'source', items: items() } },
-    { name: 'secret', secret: { secretName: 'source', items: items() } },
+    { name: 'config', configMap: { name: 'source', items: createKeyItems() } },
+    { name: 'secret', secret: { secretName: 'source', items: createKeyItems() } },
     { name: 'about', downwardAPI: downwardAPI() },
     { name: 'projected', projected: { sources } },
     { name: 'empty', emptyDir: { medium: 'Memory' } },

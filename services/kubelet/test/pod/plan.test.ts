@@ -51,33 +51,33 @@ const formatAction = (action: PodAction): string => {
 function planAsText(
   spec: Partial<PodSpec>,
   runs: readonly RunText[],
-  notStarted: readonly string[] = [],
+  namesAwaitingStartup: readonly string[] = [],
 ): string[] {
   const metadata = { name: 'p', uid: 'u' };
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: containersNamed('main'), ...spec } };
   const views = new Map<string, ContainerView>();
   for (const run of runs.map(parseRun).sort((a, b) => b.attempt - a.attempt)) {
-    const started = !notStarted.includes(run.name);
+    const started = !namesAwaitingStartup.includes(run.name);
     views.set(run.name, { runs: [...(views.get(run.name)?.runs ?? []), run], started, ready: started });
   }
   return planPod(pod, views).map(formatAction);
 }
 
 t.test('the plan of a pod follows from its spec and the runs of its containers', async (t) => {
-  const never = { restartPolicy: 'Never' };
-  const onFailure = { restartPolicy: 'OnFailure' };
-  const init = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
+  const neverRestartSpec = { restartPolicy: 'Never' };
+  const onFailureSpec = { restartPolicy: 'OnFailure' };
+  const initSpec = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
   const cases: [name: string, spec: Partial<PodSpec>, runs: RunText[], plan: string[]][] = [
     ['a new pod', {}, [], ['start main 0']],
     ['two containers', { containers: containersNamed('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
     ['created, but not started', {}, ['main 3 created'], ['start main 3']],
     ['ended: back-off', {}, ['main 0 exited'], ['start main 1 after 0']],
-    ['failed, with OnFailure', onFailure, ['main 0 exited 1'], ['start main 1 after 0']],
-    ['succeeded, with OnFailure', onFailure, ['main 0 exited'], ['finish main', 'complete']],
-    ['failed, with Never', never, ['main 0 exited 1'], ['finish main', 'complete']],
+    ['failed, with OnFailure', onFailureSpec, ['main 0 exited 1'], ['start main 1 after 0']],
+    ['succeeded, with OnFailure', onFailureSpec, ['main 0 exited'], ['finish main', 'complete']],
+    ['failed, with Never', neverRestartSpec, ['main 0 exited 1'], ['finish main', 'complete']],
     [
       'one of two has ended',
-      { ...never, containers: containersNamed('a', 'b') },
+      { ...neverRestartSpec, containers: containersNamed('a', 'b') },
       ['a 0 exited', 'b 0 running'],
       ['finish a', 'check b'],
     ],
@@ -87,34 +87,34 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['main 0 exited', 'main 1 exited', 'main 2 exited', 'main 3 running'],
       ['remove main 1', 'remove main 0', 'check main'],
     ],
-    ['the first init container', init, [], ['start one 0']],
-    ['the init container runs', init, ['one 0 running'], ['check one']],
-    ['the init container failed', init, ['one 0 exited 1'], ['start one 1 after 0']],
-    ['init failed, with Never', { ...init, ...never }, ['one 0 exited 1'], ['finish one']],
-    ['then the sidecar', init, ['one 0 exited'], ['start side 0']],
-    ['the next init container', init, ['one 0 exited', 'side 0 running'], ['check side', 'start two 0']],
+    ['the first init container', initSpec, [], ['start one 0']],
+    ['the init container runs', initSpec, ['one 0 running'], ['check one']],
+    ['the init container failed', initSpec, ['one 0 exited 1'], ['start one 1 after 0']],
+    ['init failed, with Never', { ...initSpec, ...neverRestartSpec }, ['one 0 exited 1'], ['finish one']],
+    ['then the sidecar', initSpec, ['one 0 exited'], ['start side 0']],
+    ['the next init container', initSpec, ['one 0 exited', 'side 0 running'], ['check side', 'start two 0']],
     [
       'a sidecar that ended delays the next init container',
-      init,
+      initSpec,
       ['one 0 exited', 'side 0 exited'],
       ['start side 1 after 0'],
     ],
-    ['initialized', init, ['one 0 exited', 'side 0 running', 'two 0 exited'], ['check side', 'start main 0']],
+    ['initialized', initSpec, ['one 0 exited', 'side 0 running', 'two 0 exited'], ['check side', 'start main 0']],
     [
       'once the pod has run, a sidecar that ended restarts without delaying other containers',
-      init,
+      initSpec,
       ['one 0 exited', 'side 0 exited 1', 'two 0 exited', 'main 0 running'],
       ['start side 1 after 0', 'check main'],
     ],
     [
       'a job is complete while its sidecar runs',
-      { ...init, ...never },
+      { ...initSpec, ...neverRestartSpec },
       ['one 0 exited', 'side 0 running', 'two 0 exited', 'main 0 exited'],
       ['finish main', 'complete'],
     ],
     [
       'an ephemeral container does not wait for init containers',
-      { ...init, ephemeralContainers: containersNamed('debug') },
+      { ...initSpec, ephemeralContainers: containersNamed('debug') },
       [],
       ['start debug 0', 'start one 0'],
     ],
@@ -126,6 +126,6 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
     ],
   ];
   for (const [name, spec, runs, plan] of cases) t.strictSame(planAsText(spec, runs), plan, name);
-  const starting = planAsText(init, ['one 0 exited', 'side 0 running'], ['side']);
+  const starting = planAsText(initSpec, ['one 0 exited', 'side 0 running'], ['side']);
   t.strictSame(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

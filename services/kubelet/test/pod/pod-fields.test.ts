@@ -236,23 +236,23 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   const type = { is: 'object', name: `${coreTypePrefix}PodSpec` } as const;
   const allFields = collectFields(type);
   t.ok(allFields.size > 250, 'the schema is found');
-  const listed = [
+  const exemptFields = [
     ...Object.keys(handledElsewhere),
     ...Object.keys({ ...rejectedFields, ...unenforced }),
     ...withoutEffect,
   ];
   t.strictSame(
-    listed.filter((name) => !allFields.has(name)),
+    exemptFields.filter((name) => !allFields.has(name)),
     [],
     'the tables only have fields that exist',
   );
   if (process.getuid?.() !== 0) {
     // Only root can change the group of a volume's files.
-    listed.push('PodSecurityContext.fsGroupChangePolicy');
+    exemptFields.push('PodSecurityContext.fsGroupChangePolicy');
     t.pass('fsGroupChangePolicy is read', { skip: 'needs root' });
   }
   const accessedFields = new Set<string>();
-  const unread = () => [...allFields].filter((name) => !accessedFields.has(name) && !listed.includes(name));
+  const unread = () => [...allFields].filter((name) => !accessedFields.has(name) && !exemptFields.includes(name));
   const deadlineMs = world.clock.monotonicMs() + 10_000;
   for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < deadlineMs; round += 1) {
     for (const [name, spec] of Object.entries(
@@ -320,12 +320,12 @@ t.test('every field of an image’s configuration that affects a container reach
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     ...folders,
   };
-  const imageWith = (name: string, config: object) => {
+  const loadImageWithConfig = (name: string, config: object) => {
     writeOciLayout(`${folders.imageDirectory}/${name}`, { tag: 'latest', config, layers: [] });
     return new NamespaceImages(options).present(name);
   };
   const settingsOf = async (name: string, config: object) => ({
-    ...(await imageWith(name, config)),
+    ...(await loadImageWithConfig(name, config)),
     imageRef: '',
   });
   const plain = await settingsOf('plain', {});

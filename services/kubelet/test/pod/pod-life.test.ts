@@ -163,9 +163,9 @@ t.test('a job with a sidecar is complete when its container has exited', async (
 
 t.test('probes honor their thresholds and the probe-level termination grace period', async (t) => {
   const kubelet = virtualKubelet();
-  let live = true;
+  let isLive = true;
   let isReady = false;
-  kubelet.runtime.execHandlers.set('live', () => (live ? { ...failedExec, exitCode: 0 } : failedExec));
+  kubelet.runtime.execHandlers.set('live', () => (isLive ? { ...failedExec, exitCode: 0 } : failedExec));
   kubelet.runtime.execHandlers.set('ready', () => (isReady ? { ...failedExec, exitCode: 0 } : failedExec));
   const livenessProbe = {
     ...execAction('live'),
@@ -180,7 +180,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
   isReady = true;
   await kubelet.advanceTime(6_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
-  live = false;
+  isLive = false;
   await kubelet.advanceTime(5_500);
   t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'one failure is below the threshold');
   await kubelet.advanceTime(6_000);
@@ -388,12 +388,12 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
 t.test('the resources of a pod and of an init container are resized if the node has room', async (t) => {
   const kubelet = virtualKubelet({ cpu: '2' }, newestVersion);
   const withCpu = (amount: string) => ({ resources: { requests: { cpu: amount }, limits: { cpu: amount } } });
-  const init = (amount: string) => ({ initContainers: [createContainer({ name: 'init', ...withCpu(amount) })] });
+  const withInitCpu = (amount: string) => ({ initContainers: [createContainer({ name: 'init', ...withCpu(amount) })] });
   kubelet.addPod('whole', withCpu('500m'));
-  kubelet.addPod('init', init('500m'));
+  kubelet.addPod('init', withInitCpu('500m'));
   for (const amount of ['500m', '1', '3']) {
     kubelet.updatePod('whole', withCpu(amount));
-    kubelet.updatePod('init', init(amount));
+    kubelet.updatePod('init', withInitCpu(amount));
     await kubelet.advanceTime(1_000);
   }
   kubelet.restart();

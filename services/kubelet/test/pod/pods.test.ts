@@ -2,7 +2,7 @@
 
 import t from 'tap';
 import { RuntimeError } from '../../src/runtime/cri.js';
-import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world } from '../cluster.js';
+import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet, world } from '../cluster.js';
 
 const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
@@ -12,7 +12,7 @@ t.test('status updates and events carry the trace ID of the request that created
   t.teardown(() => kubelet.destroy());
   await eventually('synced', () => kubelet.loop.synced);
   api.putPod(shellPod('traced', 'sleep 30'), trace);
-  await eventually('it runs', () => main(api.pod('traced'))?.state?.running !== undefined);
+  await eventually('it runs', () => mainContainerStatus(api.pod('traced'))?.state?.running !== undefined);
   const [status] = api.writes.filter(({ request }) => request.path.endsWith('/status'));
   t.equal(status?.request.trace?.split('-')[1], trace.split('-')[1]);
   const [eventWrite] = api.writes.filter(({ body }) => body.kind === 'Event');
@@ -23,10 +23,10 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const directory = freshDirectory();
   const api = new PodApi();
   const firstKubelet = await startKubelet(directory, api);
-  const never = { restartPolicy: 'Never' };
+  const neverRestart = { restartPolicy: 'Never' };
   api.putPod(shellPod('lives', 'echo $$; sleep 30'));
-  api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', never));
-  const runningStateOf = (name: string) => () => main(api.pod(name))?.state?.running;
+  api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', neverRestart));
+  const runningStateOf = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.running;
   const started = await eventually('lives runs', runningStateOf('lives'));
   await eventually('ends runs', runningStateOf('ends'));
   const containersBefore = await firstKubelet.runtime.ListContainers('uid-lives');
@@ -40,14 +40,14 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
 
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
-  const terminatedState = await eventually('told', () => main(api.pod('ends'))?.state?.terminated);
+  const terminatedState = await eventually('told', () => mainContainerStatus(api.pod('ends'))?.state?.terminated);
   t.match(terminatedState, { exitCode: 3, reason: 'Error' });
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
-  t.equal(main(api.pod('ends'))?.restartCount, 0);
+  t.equal(mainContainerStatus(api.pod('ends'))?.restartCount, 0);
   const containersAfter = await restartedKubelet.runtime.ListContainers('uid-lives');
   t.strictSame(containersAfter, containersBefore, 'the container was not restarted');
-  t.equal(main(api.pod('lives'))?.restartCount, 0);
-  t.strictSame(main(api.pod('lives'))?.state?.running, started);
+  t.equal(mainContainerStatus(api.pod('lives'))?.restartCount, 0);
+  t.strictSame(mainContainerStatus(api.pod('lives'))?.state?.running, started);
 });
 
 t.test('container starts are counted and measured', async (t) => {
@@ -79,13 +79,13 @@ t.test('a restarted kubelet keeps the back-offs of the previous process', async 
   const api = new PodApi();
   const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('crashes', 'exit 1'));
-  const isBackingOff = () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
+  const isBackingOff = () => mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
   await eventually('it backs off', isBackingOff);
   await firstKubelet.stop();
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
   await world.timers.sleep(1_500);
-  t.match(main(api.pod('crashes')), { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } });
+  t.match(mainContainerStatus(api.pod('crashes')), { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } });
   t.equal((await restartedKubelet.runtime.ListContainers()).length, 2, 'the container restarted only once');
 });
 
@@ -100,7 +100,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     const script = 'trap "cat post pre > both; exit 0" TERM; while :; do sleep 0.05; done';
     const pod = shellPod('hooked', script, { restartPolicy: 'Never' }, { lifecycle });
     api.putPod(pod);
-    await eventually('it runs', () => main(api.pod('hooked'))?.ready);
+    await eventually('it runs', () => mainContainerStatus(api.pod('hooked'))?.ready);
     const [sandbox] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'hooked');
     const [container] = await kubelet.runtime.ListContainers('uid-hooked');
     t.ok(sandbox && container);
@@ -123,7 +123,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     const lifecycle = { postStart: execHook('exit 7') };
     api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
     await eventually('told', () => api.reasons().includes('FailedPostStartHook'));
-    const waitingState = () => main(api.pod('unhooked'))?.state?.waiting;
+    const waitingState = () => mainContainerStatus(api.pod('unhooked'))?.state?.waiting;
     t.match(await eventually('waits', waitingState), { reason: 'PostStartHookError', message: /exited with 7/ });
   });
 
@@ -134,13 +134,13 @@ t.test('hooks, deadlines and pull policies', async (t) => {
       reason: 'DeadlineExceeded',
       message: 'Pod was active on the node longer than the specified deadline',
     });
-    t.match(main(api.pod('late'))?.state, { terminated: { exitCode: 143 } });
+    t.match(mainContainerStatus(api.pod('late'))?.state, { terminated: { exitCode: 143 } });
   });
 
   t.test('a missing image causes ErrImageNeverPull or ImagePullBackOff, by pull policy', async (t) => {
     api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
     api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
-    const waitingState = (name: string) => () => main(api.pod(name))?.state?.waiting;
+    const waitingState = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.waiting;
     t.strictSame(await eventually('never', waitingState('never')), {
       reason: 'ErrImageNeverPull',
       message: 'Container image "absent" is not present with pull policy of Never',
@@ -176,7 +176,7 @@ t.test('a container whose status cannot be read right after its start has not fa
   };
   const readinessProbe = { exec: { command: ['true'] }, periodSeconds: 1 };
   api.putPod(shellPod('busy', 'exec sleep 60', {}, { readinessProbe }));
-  await eventually('the pod is ready', () => main(api.pod('busy'))?.ready === true);
+  await eventually('the pod is ready', () => mainContainerStatus(api.pod('busy'))?.ready === true);
   t.equal(failedCalls, 1);
   t.notOk(api.reasons().includes('Failed'));
 });

@@ -1,7 +1,7 @@
 import type { Container, Pod } from '@kubelab/api';
 import t from 'tap';
 import { resizeProblem, resizeStep } from '../../src/pod/admission/resize.js';
-import { linuxResources } from '../../src/pod/containers/linux-config.js';
+import { toLinuxResources } from '../../src/pod/containers/linux-config.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported resources. */
@@ -140,7 +140,7 @@ t.test('requests and limits determine feasibility, cgroup values and the next re
     message: /memory, requested: 100, used: 1, capacity: 100/,
   });
   const container: Container = { name: 'c', resources: { limits: { cpu: '500m', memory: '1Gi' } } };
-  t.strictSame(linuxResources(container), {
+  t.strictSame(toLinuxResources(container), {
     cpuPeriod: 100_000,
     cpuQuota: 50_000,
     cpuShares: 512,

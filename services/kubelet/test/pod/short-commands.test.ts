@@ -11,7 +11,7 @@ t.test('the exit code is reported even if the process exits before the runtime l
     await rm(directory, { recursive: true, force: true });
   });
   await writeImageCatalogue(world, `${directory}/images`);
-  const { spawn, interactive, isAlive, signal, run } = world.processes;
+  const { spawn, spawnInteractive, isAlive, signal, run } = world.processes;
   // Forces the race: the process lookup waits until the process has exited, and then finds nothing.
   const reference = async (pid: number) => {
     const process = await world.processes.reference(pid);
@@ -22,7 +22,7 @@ t.test('the exit code is reported even if the process exits before the runtime l
   const dataDirectory = `${directory}/node`;
   await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensureRunning();
   const runtime = await ProcessRuntime.open({
-    world: { ...world, processes: { spawn, interactive, reference, isAlive, signal, run } },
+    world: { ...world, processes: { spawn, spawnInteractive, reference, isAlive, signal, run } },
     log,
     dataDirectory,
     imageDirectory: `${directory}/images`,
@@ -35,7 +35,7 @@ t.test('the exit code is reported even if the process exits before the runtime l
   });
   const sandboxConfig = { name: 'p', namespace: 'default', uid: 'u', hostNetwork: false, annotations: {} };
   const sandbox = await runtime.RunPodSandbox(sandboxConfig);
-  const id = await runtime.CreateContainer(sandbox.id, {
+  const containerId = await runtime.CreateContainer(sandbox.id, {
     name: 'main',
     attempt: 0,
     image: 'busybox',
@@ -49,7 +49,7 @@ t.test('the exit code is reported even if the process exits before the runtime l
     stdinOnce: false,
     tty: false,
   });
-  t.equal((await runtime.ContainerStatus(id))?.state, 'CONTAINER_CREATED');
-  await runtime.StartContainer(id);
-  t.match(await runtime.ContainerStatus(id), { state: 'CONTAINER_EXITED', exitCode: 3 });
+  t.equal((await runtime.ContainerStatus(containerId))?.state, 'CONTAINER_CREATED');
+  await runtime.StartContainer(containerId);
+  t.match(await runtime.ContainerStatus(containerId), { state: 'CONTAINER_EXITED', exitCode: 3 });
 });

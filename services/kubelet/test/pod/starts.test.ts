@@ -13,10 +13,10 @@ t.test('close() waits for in-flight operations; later operations never start or 
   });
   const failingOperation = operations.run(() => Promise.reject(new Error('no such image')));
   const closePromise = operations.close().then(() => events.push('closed'));
-  const late = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
+  const lateOperation = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
   await t.rejects(failingOperation, /no such image/);
   finishSlowOperation();
   await Promise.all([slow, closePromise]);
-  await Promise.race([late, new Promise((done) => setImmediate(done))]);
+  await Promise.race([lateOperation, new Promise((done) => setImmediate(done))]);
   t.strictSame(events, ['begun before', 'closed']);
 });

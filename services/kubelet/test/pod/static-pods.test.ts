@@ -9,7 +9,7 @@ import { StaticPods } from '../../src/pod/static/static-pods.js';
 import { StatusReporter } from '../../src/pod/status/report.js';
 import { PodApi } from '../pod-api.js';
 
-const manifest = (image: string) => `apiVersion: v1
+const manifestWithImage = (image: string) => `apiVersion: v1
 kind: Pod
 metadata: { name: web, labels: { app: web } }
 spec:
@@ -59,7 +59,7 @@ t.test(
     const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
     api.refuse = () => 503;
     pods.start();
-    await writeManifest('web.yaml', manifest('one'));
+    await writeManifest('web.yaml', manifestWithImage('one'));
     await writeManifest('notes.txt', 'not for us');
     statics.start();
     await advance(3_000);
@@ -98,7 +98,7 @@ t.test(
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
   const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
   pods.start();
-  await writeManifest('web.yaml', manifest('one'));
+  await writeManifest('web.yaml', manifestWithImage('one'));
   statics.start();
   await advance(5_000);
   api.changePod(mirrorPodName, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
@@ -118,11 +118,11 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
   const { api, pods, statics, changedKeys, advance: advance, writeManifest, remove } = await setUp();
   pods.start();
-  await writeManifest('web.yaml', manifest('one'));
+  await writeManifest('web.yaml', manifestWithImage('one'));
   statics.start();
   await advance(5_000);
   const firstUid = statics.get(staticPodKey)?.metadata.uid;
-  await writeManifest('web.yaml', manifest('two'));
+  await writeManifest('web.yaml', manifestWithImage('two'));
   await advance(5_000);
   const secondPod = statics.get(staticPodKey);
   t.not(secondPod?.metadata.uid, firstUid);
@@ -130,7 +130,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   await writeManifest('web.yaml', 'kind: [broken');
   await advance(5_000);
   t.equal(statics.get(staticPodKey), undefined, 'an invalid file defines no pod');
-  await writeManifest('web.yaml', manifest('two'));
+  await writeManifest('web.yaml', manifestWithImage('two'));
   await advance(5_000);
   t.equal(statics.get(staticPodKey)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
   await remove('web.yaml');
@@ -148,7 +148,7 @@ t.test(
   async (t) => {
     const { api, pods, statics, changedKeys, advance, writeManifest, warnings, disk } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
-      manifest(image).replace('name: web', `name: ${pod}`);
+      manifestWithImage(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
     await writeManifest('a.yaml', manifestNamed('a', 'busybox, command: [sleep, 999]'));
     await writeManifest('b.yaml', manifestNamed('b', 'busybox, ports: [{ containerPort: 70000 }]'));
@@ -156,8 +156,8 @@ t.test(
     await writeManifest('upper.YAML', manifestNamed('upper'));
     await writeManifest('plain', manifestNamed('plain'));
     await writeManifest('.hidden.yaml', manifestNamed('hidden'));
-    await writeManifest('web.bak', manifest('old'));
-    await writeManifest('web.yaml', manifest('new'));
+    await writeManifest('web.bak', manifestWithImage('old'));
+    await writeManifest('web.yaml', manifestWithImage('new'));
     api.refuse = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
     pods.start();
     statics.start();
@@ -184,7 +184,7 @@ t.test(
   'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
     const { options, api, statics, advance, writeManifest } = await setUp();
-    await writeManifest('web.yaml', manifest('one'));
+    await writeManifest('web.yaml', manifestWithImage('one'));
     statics.start();
     await advance(3_000);
     statics.stop();
@@ -196,7 +196,7 @@ t.test(
       nodeIp: '127.32.0.1',
       resizePending: () => undefined,
     });
-    const memory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
+    const memory = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
     for (const pod of [statics.get(staticPodKey) ?? []].flat()) await reporter.report(pod, memory, undefined);
     t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
   },
@@ -206,7 +206,7 @@ t.test(
   'a static pod that references a Secret is refused if the user has chosen a Kubernetes version',
   async (t) => {
     const { options, writeManifest, advance, warnings } = await setUp();
-    await writeManifest('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
+    await writeManifest('web.yaml', manifestWithImage('web, envFrom: [{ secretRef: { name: a } }]'));
     for (const [minor, isStrict, pods, warned] of [
       [34, false, 1, 1],
       [34, true, 0, 2],

@@ -16,10 +16,10 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { EnvSources } from '../../src/pod/sources/env.js';
 import { mountsOf } from '../../src/pod/spec.js';
-import { logFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
+import { findNewestLogFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
 import { setUpVolumes } from '../../src/pod/volumes/volumes.js';
 import { varLogReader } from '../../src/streaming/var-log.js';
-import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from '../cluster.js';
+import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from '../cluster.js';
 
 const world = createRealWorld({ host: 'volumes-test' });
 const toBytes = (text: string) => new TextEncoder().encode(text);
@@ -170,8 +170,8 @@ t.test('items select keys and set file modes; a missing key or source is an erro
     { key: 'password', path: 'a/word', mode: 0o400 },
   ];
   const volumePath = await mount({ name: 'v', secret: { secretName: 'db', items, defaultMode: 0o640 } });
-  const mode = async (path: string) => (await stat(`${volumePath}/${path}`)).mode & 0o777;
-  t.strictSame([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
+  const modeOf = async (path: string) => (await stat(`${volumePath}/${path}`)).mode & 0o777;
+  t.strictSame([await modeOf('a/name'), await modeOf('a/word')], [0o640, 0o400]);
   t.strictSame(await readdir(`${volumePath}/a`), ['name', 'word']);
   const allKeysPath = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
   t.equal(await readFile(`${allKeysPath}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
@@ -194,9 +194,9 @@ t.test('items select keys and set file modes; a missing key or source is an erro
       name: 'ConfigError',
       message: new RegExp(`^MountVolume.SetUp failed for volume "w" : ${expectedError}`),
     });
-  const optional = await mount({ name: 'o', configMap: { name: 'none', optional: true } });
+  const optionalVolumePath = await mount({ name: 'o', configMap: { name: 'none', optional: true } });
   t.strictSame(
-    (await readdir(optional)).filter((name) => !name.startsWith('..')),
+    (await readdir(optionalVolumePath)).filter((name) => !name.startsWith('..')),
     [],
   );
 });
@@ -204,7 +204,7 @@ t.test('items select keys and set file modes; a missing key or source is an erro
 t.test('projected volumes combine sources, and follow changes of the pod', async (t) => {
   const { sources, mount } = await setUp(t);
   sources.objects.set('configmap/ca', { 'ca.crt': toBytes('CA') });
-  const limit = { containerName: 'main', resource: 'limits.cpu', divisor: '1m' };
+  const cpuLimitRef = { containerName: 'main', resource: 'limits.cpu', divisor: '1m' };
   const memoryLimitRef = { containerName: 'main', resource: 'limits.memory', divisor: '1Gi' };
   const projected = {
     sources: [
@@ -214,7 +214,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
         downwardAPI: {
           items: [
             { path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } },
-            { path: 'cpu', resourceFieldRef: limit },
+            { path: 'cpu', resourceFieldRef: cpuLimitRef },
             { path: 'memory', resourceFieldRef: memoryLimitRef },
           ],
         },
@@ -297,7 +297,7 @@ t.test('a bound PVC resolves to the host path of its PV; an unusable PVC is an e
 
 t.test('PVCs of the local provisioner are accessible to pods, but not to other host users', async (t) => {
   const { directory, sources, mount } = await setUp(t);
-  const mode = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
+  const modeOf = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
   const mountPvc = (path: string) => {
     const metadata = { name: 'pv', annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } };
     sources.claims.set('disk', { spec: { volumeName: 'pv' }, status: { phase: 'Bound' } });
@@ -309,18 +309,18 @@ t.test('PVCs of the local provisioner are accessible to pods, but not to other h
     await chmod(`${directory}/${path}`, path.endsWith('postgres') ? 0o700 : 0o755);
   }
   await mountPvc('old/pvc-2');
-  const older = ['old', 'old/pvc-1', 'old/pvc-2', 'old/pvc-postgres'];
+  const legacyPaths = ['old', 'old/pvc-1', 'old/pvc-2', 'old/pvc-postgres'];
   t.strictSame(
-    await Promise.all(older.map(mode)),
+    await Promise.all(legacyPaths.map(modeOf)),
     [0o700, 0o777, 0o777, 0o700],
     'the modes of a directory created by an older kubelab are updated',
   );
   await chmod(`${directory}/old/pvc-2`, 0o755);
   await mountPvc('old/pvc-2');
-  t.equal(await mode('old/pvc-2'), 0o755, 'a mode set by a pod is preserved');
+  t.equal(await modeOf('old/pvc-2'), 0o755, 'a mode set by a pod is preserved');
   await mountPvc('shared/pvc-3');
   t.strictSame(
-    [await mode('shared'), await mode('shared/pvc-3')],
+    [await modeOf('shared'), await modeOf('shared/pvc-3')],
     [0o755, 0o755],
     'a directory that also holds unrelated files keeps its mode',
   );
@@ -371,7 +371,7 @@ t.test(
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
     await new NodeLogs().update([], [sandbox], [run]);
     t.strictSame((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
-    const readVarLog = varLogReader(world, () => logFiles([sandbox], [run]));
+    const readVarLog = varLogReader(world, () => findNewestLogFiles([sandbox], [run]));
     t.strictSame(await readVarLog('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
     t.strictSame(await readVarLog(''), ['containers/', 'pods/']);
     t.equal(await readVarLog('pods/default_web'), undefined);
@@ -411,9 +411,9 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
   t.match(mountsFor({ mountPath: 'relative' }), [{ containerPath: '/relative' }]);
   t.match(mountsFor({}, { persistentVolumeClaim: { readOnly: true } }), [{ readonly: true }]);
   t.match(mountsFor({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
-  const ifPossible = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
+  const ifPossibleContainer = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
   for (const recursiveReadOnlyMounts of [true, false]) {
-    const [resolvedMount] = mountsOf(ifPossible, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
+    const [resolvedMount] = mountsOf(ifPossibleContainer, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
     t.equal(resolvedMount?.recursiveReadOnly === true, recursiveReadOnlyMounts);
   }
   for (const subPath of ['../x', 'a/../../x', '/etc'])
@@ -424,14 +424,14 @@ t.test('termination messages come from terminationMessagePath or a failed contai
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
-  const never = { restartPolicy: 'Never' };
+  const neverRestart = { restartPolicy: 'Never' };
   const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
-  api.putPod(shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', never, fallbackToLogs));
-  api.putPod(shellPod('logs', 'echo one; echo two; exit 4', never, fallbackToLogs));
-  api.putPod(shellPod('fine', 'echo one', never, fallbackToLogs));
-  api.putPod(shellPod('own', 'echo mine > /tmp/why', never, { terminationMessagePath: '/tmp/why' }));
+  api.putPod(shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', neverRestart, fallbackToLogs));
+  api.putPod(shellPod('logs', 'echo one; echo two; exit 4', neverRestart, fallbackToLogs));
+  api.putPod(shellPod('fine', 'echo one', neverRestart, fallbackToLogs));
+  api.putPod(shellPod('own', 'echo mine > /tmp/why', neverRestart, { terminationMessagePath: '/tmp/why' }));
   const waitForTermination = (name: string) =>
-    eventually(`${name} ended`, () => main(api.pod(name))?.state?.terminated);
+    eventually(`${name} ended`, () => mainContainerStatus(api.pod(name))?.state?.terminated);
   t.match(await waitForTermination('writes'), { exitCode: 3, message: 'bye\n' });
   t.match(await waitForTermination('logs'), { exitCode: 4, message: 'one\ntwo\n' });
   t.equal((await waitForTermination('fine')).message, undefined);

@@ -8,7 +8,7 @@ export interface Behaviour {
   /** The unique test name, which is also the text of the table row. */
   readonly name: string;
   /** The runtimes that accept the pod but lack this behaviour, each with the reason. */
-  readonly not?: Partial<Record<RuntimeUnderTest, string>>;
+  readonly unsupportedBy?: Partial<Record<RuntimeUnderTest, string>>;
   /** The runtimes that reject the pod, each with a pattern for the expected pod event. */
   readonly rejectedBy?: Partial<Record<RuntimeUnderTest, RegExp>>;
   /** The first containerd version that supports this behaviour instead of rejecting the pod. */

@@ -17,7 +17,7 @@ const requiredPackages = {
 };
 
 /** Lists the prerequisites of the containerd tests that this machine lacks: root and Debian packages. */
-export function missingForContainerd(): string[] {
+export function missingContainerdPrerequisites(): string[] {
   const packages = Object.entries(requiredPackages).flatMap(([path, name]) =>
     existsSync(path) ? [] : [name],
   );
@@ -27,9 +27,9 @@ export function missingForContainerd(): string[] {
 
 /** Whether the installed containerd has at least this version, such as `2.2`. */
 export function hasContainerd(version: string): boolean {
-  const [installed = ''] =
+  const [installedVersion = ''] =
     /\d+\.\d+/.exec(execFileSync('containerd', ['--version'], { encoding: 'utf8' })) ?? [];
-  return installed.localeCompare(version, 'en', { numeric: true }) >= 0;
+  return installedVersion.localeCompare(version, 'en', { numeric: true }) >= 0;
 }
 
 export interface Containerd {
@@ -46,10 +46,10 @@ export async function startContainerd(directory: string, podCidr: string): Promi
   const socket = pathTo('containerd.sock');
   mkdirSync(pathTo('cni'), { recursive: true });
   const ipam = { type: 'host-local', dataDir: pathTo('ipam'), ranges: [[{ subnet: podCidr }]] };
-  const network = { type: 'ptp', ipam: { ...ipam, routes: [{ dst: '0.0.0.0/0' }] } };
+  const ptpPlugin = { type: 'ptp', ipam: { ...ipam, routes: [{ dst: '0.0.0.0/0' }] } };
   // A host with Docker drops forwarded packets by default. The `firewall` CNI plugin lets pod traffic
   // through.
-  const cniConfig = { cniVersion: '0.4.0', name: 'kubelab', plugins: [network, { type: 'firewall' }] };
+  const cniConfig = { cniVersion: '0.4.0', name: 'kubelab', plugins: [ptpPlugin, { type: 'firewall' }] };
   writeFileSync(pathTo('cni/10-kubelab.conflist'), JSON.stringify(cniConfig));
   const criSection = 'plugins."io.containerd.grpc.v1.cri"';
   const config = [
@@ -88,31 +88,31 @@ function importImages(directory: string, socket: string): void {
   const applets = execFileSync(busyboxPath, ['--list'], { encoding: 'utf8' }).trim().split('\n');
   // busybox lacks these programs, or has only limited versions.
   const hostBinaries = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
-  const links = applets.map((name) => `usr/bin/${name}`).filter((path) => !hostBinaries.includes(`/${path}`));
+  const appletPaths = applets.map((name) => `usr/bin/${name}`).filter((path) => !hostBinaries.includes(`/${path}`));
   const programs = {
     programs: [busyboxPath, ...hostBinaries],
-    links: Object.fromEntries(links.map((path) => [path, busyboxPath])),
+    symlinks: Object.fromEntries(appletPaths.map((path) => [path, busyboxPath])),
     files: {
       'etc/passwd': 'root:x:0:0:root:/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n',
       'etc/group': 'root:x:0:\n',
     },
   };
   const env = ['PATH=/usr/local/bin:/usr/bin:/bin'];
-  const images = {
+  const imageConfigs = {
     busybox: { Env: env, Cmd: ['sh'] },
     pause: { Env: env, Entrypoint: ['sh', '-c', 'while :; do sleep 3600 & wait; done'] },
     node: { Env: env, Entrypoint: [process.execPath] },
     greeting: { Env: [...env, 'GREETING=hello'], Entrypoint: ['sh', '-c', 'echo "image: $GREETING $0 $*"'] },
   };
-  for (const [name, config] of Object.entries(images)) {
+  for (const [name, config] of Object.entries(imageConfigs)) {
     const layers = [programs, ...(name === 'node' ? [{ programs: [process.execPath] }] : [])];
     writeOciLayout(join(directory, 'images', name), { tag: 'latest', config, layers });
   }
   writeAppImage(join(directory, 'images', 'app'));
-  for (const name of [...Object.keys(images), 'app']) {
-    const layout = join(directory, 'images', name);
-    execFileSync('tar', ['-cf', `${layout}.tar`, '-C', layout, '.']);
+  for (const name of [...Object.keys(imageConfigs), 'app']) {
+    const layoutDirectory = join(directory, 'images', name);
+    execFileSync('tar', ['-cf', `${layoutDirectory}.tar`, '-C', layoutDirectory, '.']);
     const baseNameArgs = ['--base-name', `docker.io/library/${name}`];
-    execFileSync('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', ...baseNameArgs, `${layout}.tar`]);
+    execFileSync('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', ...baseNameArgs, `${layoutDirectory}.tar`]);
   }
 }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Container, Pod, ContainerStatus as PodContainerStatus } from '@kubelab/api';
 import type { OciRuntimeName } from '@kubelab/topology';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { logTail } from '../../src/log/reader.js';
+import { readLogTail } from '../../src/log/reader.js';
 import type { CommandStreams, ContainerRuntime } from '../../src/runtime/cri.js';
 import { stopLogWriter } from '../../src/runtime/log-writer.js';
 import { tearDownNamespaceNode } from '../../src/runtime/namespace/end-node.js';
@@ -16,10 +16,10 @@ import { writeAppImage } from './app-image.js';
 import { type Containerd, startContainerd } from './containerd.js';
 
 /** The CIDRs of the suite's nodes, which overlap neither with a cluster nor with other test runs. */
-const networkOf = (runtime: RuntimeUnderTest, octet: number) =>
+const networkOf = (runtime: RuntimeUnderTest, subnetOctet: number) =>
   runtime === 'process'
-    ? { podCidr: `127.95.${octet}.0/24`, nodeIp: '127.0.0.1' }
-    : { podCidr: `10.95.${octet}.0/24`, nodeIp: `10.95.${octet}.1` };
+    ? { podCidr: `127.95.${subnetOctet}.0/24`, nodeIp: '127.0.0.1' }
+    : { podCidr: `10.95.${subnetOctet}.0/24`, nodeIp: `10.95.${subnetOctet}.1` };
 /**
  * How long to wait for a pod. Generous, because containerd needs much more CPU time per container than the
  * other runtimes.
@@ -28,37 +28,37 @@ const timeoutMs = 90_000;
 const restartBackoffMs = 600;
 
 export type RuntimeUnderTest = 'process' | 'namespace' | 'cri';
-type Opener = (directory: string, octet: number, ociRuntime?: OciRuntimeName) => Promise<ContainerRuntime>;
+type RuntimeFactory = (directory: string, subnetOctet: number, ociRuntime?: OciRuntimeName) => Promise<ContainerRuntime>;
 
-const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
-  process: (directory, octet) =>
+const runtimeFactories: Readonly<Record<RuntimeUnderTest, RuntimeFactory>> = {
+  process: (directory, subnetOctet) =>
     ProcessRuntime.open({
       world,
       log,
       dataDirectory: `${directory}/node`,
       imageDirectory: `${directory}/images`,
-      ...networkOf('process', octet),
+      ...networkOf('process', subnetOctet),
       network: 'loopback',
       path: '/usr/local/bin:/usr/bin:/bin',
       nodePath: process.execPath,
       preloadPath: fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url)),
     }),
-  namespace: (directory, octet, ociRuntime) =>
+  namespace: (directory, subnetOctet, ociRuntime) =>
     NamespaceRuntime.open({
       ociRuntime,
       world,
       log,
       dataDirectory: `${directory}/node`,
       imageDirectory: `${directory}/images`,
-      ...networkOf('namespace', octet),
+      ...networkOf('namespace', subnetOctet),
       serviceCidr: '',
       imageStore: `${directory}/store`,
       registries: undefined,
       nodePath: process.execPath,
       architecture: arch() === 'x64' ? 'amd64' : arch(),
     }),
-  cri: async (directory, octet) => {
-    const { podCidr, nodeIp } = networkOf('cri', octet);
+  cri: async (directory, subnetOctet) => {
+    const { podCidr, nodeIp } = networkOf('cri', subnetOctet);
     containerd ??= startContainerd(`${directory}/containerd`, podCidr);
     const { socket } = await containerd;
     const runtime = new RemoteRuntime({ world, dataDirectory: `${directory}/node`, socket, nodeIp });
@@ -78,14 +78,14 @@ export class TestNode {
   /** The pods of the current case. */
   readonly pods: TestPod[] = [];
 
-  readonly #octet: number;
+  readonly #subnetOctet: number;
 
-  private constructor(fields: Pick<TestNode, 'runtimeName' | 'directory' | 'api' | 'kubelet'>, octet: number) {
+  private constructor(fields: Pick<TestNode, 'runtimeName' | 'directory' | 'api' | 'kubelet'>, subnetOctet: number) {
     this.runtimeName = fields.runtimeName;
     this.directory = fields.directory;
     this.api = fields.api;
     this.kubelet = fields.kubelet;
-    this.#octet = octet;
+    this.#subnetOctet = subnetOctet;
   }
 
   static async start(runtimeName: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<TestNode> {
@@ -100,14 +100,14 @@ export class TestNode {
       await world.disk.writeFileAtomic(`${directory}/images/${image}/image.json`, text);
     }
     if (runtimeName !== 'process') writeAppImage(`${directory}/images/app`);
-    const octet = 1 + world.random.int(250);
-    const openRuntime = (nodeDirectory: string) => openers[runtimeName](nodeDirectory, octet, ociRuntime);
+    const subnetOctet = 1 + world.random.int(250);
+    const openRuntime = (nodeDirectory: string) => runtimeFactories[runtimeName](nodeDirectory, subnetOctet, ociRuntime);
     const kubelet = await startKubeletOn(openRuntime, directory, api, restartBackoffMs);
-    return new TestNode({ runtimeName, directory, api, kubelet }, octet);
+    return new TestNode({ runtimeName, directory, api, kubelet }, subnetOctet);
   }
 
   get nodeIp(): string {
-    return networkOf(this.runtimeName, this.#octet).nodeIp;
+    return networkOf(this.runtimeName, this.#subnetOctet).nodeIp;
   }
 
   /** The reason why limits are not enforced on this machine, although the runtime supports them. */
@@ -126,7 +126,7 @@ export class TestNode {
    * that it created.
    */
   forTestCase(): TestNode {
-    return new TestNode(this, this.#octet);
+    return new TestNode(this, this.#subnetOctet);
   }
 
   /** Deletes the pods without a grace period. */
@@ -137,7 +137,7 @@ export class TestNode {
   /** Restarts the kubelet as if its process had exited. */
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
-    const openRuntime = (nodeDirectory: string) => openers[this.runtimeName](nodeDirectory, this.#octet, ociRuntime);
+    const openRuntime = (nodeDirectory: string) => runtimeFactories[this.runtimeName](nodeDirectory, this.#subnetOctet, ociRuntime);
     this.kubelet = await startKubeletOn(openRuntime, this.directory, this.api, restartBackoffMs);
   }
 
@@ -261,7 +261,7 @@ export class TestPod {
       .filter(({ name }) => name === container)
       .sort((a, b) => b.attempt - a.attempt);
     const instance = attempt === undefined ? instances[0] : instances.find((container) => container.attempt === attempt);
-    return instance === undefined ? '' : logTail(world, instance.logPath, Number.POSITIVE_INFINITY);
+    return instance === undefined ? '' : readLogTail(world, instance.logPath, Number.POSITIVE_INFINITY);
   }
 
   async containerId(container = 'main'): Promise<string> {

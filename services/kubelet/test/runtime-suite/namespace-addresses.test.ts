@@ -21,8 +21,8 @@ else {
     t.teardown(killHosts);
     const machine = await startMachine('machine');
     // Ignore link-local addresses, because Linux adds them asynchronously.
-    const linkLocal = /^.*\bfe80::.*\n?/gm;
-    const dumpNetwork = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocal, '');
+    const linkLocalLines = /^.*\bfe80::.*\n?/gm;
+    const dumpNetwork = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocalLines, '');
     const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
     await setUpPodNetwork(machine.world, network);
     for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])

@@ -23,7 +23,7 @@ import { world } from './harness.js';
 import { type TarMember, tarArchive } from './tar-archive.js';
 
 const diskNeverFull = async () => false;
-const layer = (...members: readonly TarMember[]) => gzipSync(tarArchive(members));
+const gzipLayer = (...members: readonly TarMember[]) => gzipSync(tarArchive(members));
 
 t.test('all nodes of a machine share images', async (t) => {
   const missing = await findNamespaceRuntimeProblems(world);
@@ -45,16 +45,16 @@ t.test('all nodes of a machine share images', async (t) => {
   const createNodeImages = () =>
     new NamespaceImages({ ...options, nodePath: process.execPath, architecture: 'amd64' });
   const [nodeA, nodeB] = [createNodeImages(), createNodeImages()];
-  const baseLayer = layer(
+  const baseLayer = gzipLayer(
     { name: 'data', text: randomBytes(1_500_000).toString('latin1') },
     { name: 'etc/', type: '5' },
     { name: 'etc/name', text: 'base' },
   );
   registry.addImage('app', 'latest', [
     baseLayer,
-    layer({ name: 'etc/name', text: 'app' }, { name: 'app', text: 'x' }),
+    gzipLayer({ name: 'etc/name', text: 'app' }, { name: 'app', text: 'x' }),
   ]);
-  registry.addImage('other', 'latest', [baseLayer, layer({ name: 'etc/.wh.name' })]);
+  registry.addImage('other', 'latest', [baseLayer, gzipLayer({ name: 'etc/.wh.name' })]);
   const [appImage, otherImage] = [`${registry.host}/app`, `${registry.host}/other`];
   const countUnpacked = () =>
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
@@ -75,8 +75,8 @@ t.test('all nodes of a machine share images', async (t) => {
 
   await t.test('images with the same base share its files, and do not change each other', async (t) => {
     const [imageOnA, imageOnB] = [await nodeA.present(appImage), await nodeB.pull(otherImage, undefined)];
-    const inode = (root = '') => lstatSync(`${root}/data`).ino;
-    t.equal(inode(imageOnA?.rootfs), inode(imageOnB.rootfs));
+    const inodeOf = (root = '') => lstatSync(`${root}/data`).ino;
+    t.equal(inodeOf(imageOnA?.rootfs), inodeOf(imageOnB.rootfs));
     t.strictSame(readdirSync(`${imageOnB.rootfs}/etc`), []);
     t.equal(readFileSync(`${imageOnA?.rootfs}/etc/name`, 'utf8'), 'app');
     t.equal(countUnpacked(), 3, 'the base, and two images');
@@ -84,11 +84,11 @@ t.test('all nodes of a machine share images', async (t) => {
 
   await t.test('layers are unpacked while others are still being fetched', async (t) => {
     const upperContent = randomBytes(2_000_000);
-    const lower = layer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
-    const upper = layer({ name: 'upper', text: upperContent.toString('latin1') });
-    registry.addImage('slow', 'latest', [lower, upper]);
+    const lowerLayer = gzipLayer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
+    const upper = gzipLayer({ name: 'upper', text: upperContent.toString('latin1') });
+    registry.addImage('slow', 'latest', [lowerLayer, upper]);
     const unpackedCountBefore = countUnpacked();
-    registry.instead = ({ url }, response) => {
+    registry.intercept = ({ url }, response) => {
       if (!url?.endsWith(digestOf(upper))) return false;
       const poll = setInterval(() => {
         if (countUnpacked() <= unpackedCountBefore) return;
@@ -99,7 +99,7 @@ t.test('all nodes of a machine share images', async (t) => {
       return true;
     };
     const { rootfs } = await nodeA.pull(`${registry.host}/slow`, undefined);
-    registry.instead = () => false;
+    registry.intercept = () => false;
     t.strictSame(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
@@ -162,8 +162,8 @@ t.test('all nodes of a machine share images', async (t) => {
         architecture: 'amd64',
       });
     const pull = (name: string) => createDockerHubImages().pull(name, undefined);
-    const { digest } = registry.addImage('library/busybox', '1.36', [layer({ name: 'real' })]);
-    registry.addImage('library/node', '18', [layer({ name: 'node' })]);
+    const { digest } = registry.addImage('library/busybox', '1.36', [gzipLayer({ name: 'real' })]);
+    registry.addImage('library/node', '18', [gzipLayer({ name: 'node' })]);
 
     setHosts(`server = ${unreachableUrl}`);
     for (const name of ['busybox:1.36', `busybox@${digest}`])
@@ -178,10 +178,10 @@ t.test('all nodes of a machine share images', async (t) => {
     setHosts(`server = ${registryUrl}`);
     t.match(await pull(`busybox@${digest}`), { imageRef: `docker.io/library/busybox@${digest}` });
     await t.rejects(pull('busybox:2'), /not found/);
-    registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
+    registry.intercept = (_, response) => response.writeHead(403).end() !== undefined;
     await t.rejects(pull('busybox:2'), /access denied/);
 
-    registry.instead = () => true; // The registry stops responding.
+    registry.intercept = () => true; // The registry stops responding.
     const shortTimeoutImages = createDockerHubImages(300);
     const unresponsive = { unreachable: /did not respond within 0.3 s/ };
     t.match(
@@ -189,7 +189,7 @@ t.test('all nodes of a machine share images', async (t) => {
       { ...unresponsive, rootfs: String },
       'falls back to the stored image',
     );
-    registry.instead = () => false;
+    registry.intercept = () => false;
     t.match(
       await shortTimeoutImages.pull('node:18', undefined),
       { ...unresponsive, isStandIn: true },
@@ -200,20 +200,20 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('an image with missing layers is pulled again', async (t) => {
-    const incomplete = `${registry.host}/torn`;
-    const onlyLayer = layer({ name: 'a' });
+    const incompleteImage = `${registry.host}/torn`;
+    const onlyLayer = gzipLayer({ name: 'a' });
     registry.addImage('torn', 'latest', [onlyLayer]);
-    const { rootfs = '' } = await nodeA.pull(incomplete, undefined);
+    const { rootfs = '' } = await nodeA.pull(incompleteImage, undefined);
     rmSync(new ImageStore(world, imageStore).blobPath(digestOf(onlyLayer)));
-    t.ok(await nodeA.present(incomplete), 'the image is still unpacked');
+    t.ok(await nodeA.present(incompleteImage), 'the image is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
-    t.equal(await nodeA.present(incomplete), undefined);
-    t.strictSame(await nodeA.pull(incomplete, undefined), await nodeB.present(incomplete));
+    t.equal(await nodeA.present(incompleteImage), undefined);
+    t.strictSame(await nodeA.pull(incompleteImage, undefined), await nodeB.present(incompleteImage));
   });
 
   await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {
     const brokenImage = `${registry.host}/broken`;
-    registry.addImage('broken', 'latest', [layer({ name: 'b' })]);
+    registry.addImage('broken', 'latest', [gzipLayer({ name: 'b' })]);
     const { rootfs = '' } = await nodeA.pull(brokenImage, undefined);
     const store = new ImageStore(world, imageStore);
     const { manifest } = (await store.find(`${brokenImage}:latest`)) ?? {};

@@ -34,7 +34,7 @@ const missingPrerequisites = await findNamespaceRuntimeProblems(world);
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-layers-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 /** A host directory that unpacking an image must never modify. */
-const outside = join(directory, 'outside');
+const outsideDirectory = join(directory, 'outside');
 let imageCount = 0;
 
 interface UnpackLimits {
@@ -72,14 +72,14 @@ function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void
 }
 
 testWithNamespaces('an image writes nothing outside of itself, whatever its links say', async (t) => {
-  mkdirSync(outside);
-  writeFileSync(join(outside, 'file'), 'the machine’s');
+  mkdirSync(outsideDirectory);
+  writeFileSync(join(outsideDirectory, 'file'), 'the machine’s');
   const { root, readText } = await unpack([
     [
-      { name: 'absolute', type: '2', target: outside },
-      { name: 'upwards', type: '2', target: `${'../'.repeat(20)}${outside.slice(1)}` },
-      { name: 'to-file', type: '2', target: join(outside, 'file') },
-      { name: outside.slice(1), type: '5' },
+      { name: 'absolute', type: '2', target: outsideDirectory },
+      { name: 'upwards', type: '2', target: `${'../'.repeat(20)}${outsideDirectory.slice(1)}` },
+      { name: 'to-file', type: '2', target: join(outsideDirectory, 'file') },
+      { name: outsideDirectory.slice(1), type: '5' },
       { name: 'absolute/same-layer', text: 'inside' },
     ],
     [
@@ -90,14 +90,14 @@ testWithNamespaces('an image writes nothing outside of itself, whatever its link
       { name: 'upwards/.wh..wh..opq' },
     ],
   ]);
-  t.strictSame(readdirSync(outside), ['file']);
-  t.equal(readFileSync(join(outside, 'file'), 'utf8'), 'the machine’s');
-  t.equal(readText(join(outside, 'new')), 'inside', 'links resolve inside the image');
-  t.equal(readText(join(outside, 'other')), 'inside');
-  t.notOk(existsSync(join(root, outside, 'same-layer')), 'removed by the opaque whiteout');
+  t.strictSame(readdirSync(outsideDirectory), ['file']);
+  t.equal(readFileSync(join(outsideDirectory, 'file'), 'utf8'), 'the machine’s');
+  t.equal(readText(join(outsideDirectory, 'new')), 'inside', 'links resolve inside the image');
+  t.equal(readText(join(outsideDirectory, 'other')), 'inside');
+  t.notOk(existsSync(join(root, outsideDirectory, 'same-layer')), 'removed by the opaque whiteout');
   t.equal(readText('to-file'), 'a file of its own');
   await t.rejects(
-    unpack([[{ name: 'stolen', type: '1', target: join(outside, 'file') }]]),
+    unpack([[{ name: 'stolen', type: '1', target: join(outsideDirectory, 'file') }]]),
     /No such file/,
     'a hard link to a host file is rejected',
   );
@@ -141,8 +141,8 @@ testWithNamespaces(
     t.equal(lstatSync(join(root, 'again')).mode & 0o7777, 0o4755);
     // Node.js cannot read extended attributes, so archive the files with tar and search the archive for
     // attribute names.
-    const options = ['--create', '--xattrs', '--xattrs-include=*', '--format=posix', `--directory=${root}`];
-    const archive = execFileSync('tar', [...options, 'again', 'marked'], { encoding: 'latin1' });
+    const tarArgs = ['--create', '--xattrs', '--xattrs-include=*', '--format=posix', `--directory=${root}`];
+    const archive = execFileSync('tar', [...tarArgs, 'again', 'marked'], { encoding: 'latin1' });
     t.strictSame(archive.match(/(?<=SCHILY\.xattr\.)[\w.]+/g), ['security.capability']);
   },
 );
@@ -204,11 +204,11 @@ testWithNamespaces('modes do not depend on the umask, and a linked tree equals i
     const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
     return [execFileSync('find', findArgs, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
   };
-  const original = describeTree(root);
+  const originalTree = describeTree(root);
   mkdirSync(`${root}-linked`);
   await linkTree(world, { from: root, to: `${root}-linked` });
-  t.strictSame(describeTree(`${root}-linked`), original);
-  t.strictSame(describeTree(root), original);
+  t.strictSame(describeTree(`${root}-linked`), originalTree);
+  t.strictSame(describeTree(root), originalTree);
 });
 
 t.test('the error explains a file owner outside the mapped id range', async (t) => {

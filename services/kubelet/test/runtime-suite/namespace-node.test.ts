@@ -21,7 +21,7 @@ import {
   removePodNetwork,
   setUpPodNetwork,
 } from '../../src/runtime/namespace/network/pod-network.js';
-import { nodeNames } from '../../src/runtime/namespace/records.js';
+import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
 import { TestNode, scriptContainer, TestPod, world } from './harness.js';
@@ -34,7 +34,7 @@ const createPod = TestPod.create;
 
 /** Lists the processes, network interfaces, mounts and cgroups that a node has created on the host. */
 function hostResourcesOf(directory: string) {
-  const { bridge, cgroup } = nodeNames(`${directory}/node`);
+  const { bridge, cgroup } = nodeResourceNames(`${directory}/node`);
   const commandOf = (pid: string) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
@@ -46,7 +46,7 @@ function hostResourcesOf(directory: string) {
     processes: readdirSync('/proc').filter(
       (name) => /^\d+$/.test(name) && commandOf(name).includes(directory),
     ),
-    links: execFileSync('ip', ['-o', 'link'], { encoding: 'utf8' })
+    interfaces: execFileSync('ip', ['-o', 'link'], { encoding: 'utf8' })
       .split('\n')
       .filter((line) => line.includes(bridge)),
     mounts: readFileSync('/proc/self/mountinfo', 'utf8')
@@ -67,7 +67,7 @@ async function createNetworkNamespace(t: Test): Promise<number> {
   return child.pid;
 }
 
-const noResources = { processes: [], links: [], mounts: [], groups: [] };
+const noResources = { processes: [], interfaces: [], mounts: [], groups: [] };
 
 t.test('the namespace runtime: images, networking, mount safety, restarts and cleanup', async (t) => {
   const missing = await findNamespaceRuntimeProblems(world);
@@ -99,7 +99,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
             'etc/passwd': 'root:x:0:0::/:/bin/sh\n',
           },
           // An absolute link, which must be resolved within the image and not on this machine.
-          links: { run: '/tmp/run' },
+          symlinks: { run: '/tmp/run' },
         },
         { files: { 'app/file': 'new\n', 'app/.wh.removed': '', '.wh.gone': '', 'tmp/run/.keep': '' } },
       ],
@@ -122,7 +122,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
     // The node, an external peer and the pod each get a network namespace, so the test does not touch the
     // real host network.
-    const [machine, neighbour, podPid] = [
+    const [machinePid, neighbourPid, podPid] = [
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
@@ -136,15 +136,15 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           world.processes.run({
             ...options,
             command: 'nsenter',
-            args: nsenterArgs(machine, options.command, ...options.args),
+            args: nsenterArgs(machinePid, options.command, ...options.args),
           }),
       },
     };
     const connectScript = `ip link set lo up; ${enableForwardingScript}
-      ip link add lan type veth peer name eth0 netns ${neighbour}
+      ip link add lan type veth peer name eth0 netns ${neighbourPid}
       ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
-      nsenter --net=/proc/${neighbour}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
-    execFileSync('nsenter', nsenterArgs(machine, 'sh', '-ec', connectScript));
+      nsenter --net=/proc/${neighbourPid}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
+    execFileSync('nsenter', nsenterArgs(machinePid, 'sh', '-ec', connectScript));
     const [up, stoppedNetwork] = [1, 2].map((number) => ({
       name: `kl-test000${number}`,
       podCidr: `10.64.${number}.0/24`,
@@ -153,7 +153,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     assert.ok(up !== undefined && stoppedNetwork !== undefined);
     for (const network of [up, stoppedNetwork]) await setUpPodNetwork(machineWorld, network);
     await removePodNetwork(machineWorld, stoppedNetwork);
-    const route = spawnSync('nsenter', nsenterArgs(machine, 'ip', 'route', 'get', '10.64.2.7'), {
+    const route = spawnSync('nsenter', nsenterArgs(machinePid, 'ip', 'route', 'get', '10.64.2.7'), {
       encoding: 'utf8',
     });
     t.match(route.stderr, 'No route to host');
@@ -161,7 +161,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     await attachPod(machineWorld, up, { pid: podPid, address: '10.64.1.7' });
     const serverScript = `require('net').createServer((client) => client.end(client.remoteAddress))
       .listen(80, '0.0.0.0', () => console.log('up'))`;
-    const server = spawn('nsenter', nsenterArgs(neighbour, process.execPath, '-e', serverScript));
+    const server = spawn('nsenter', nsenterArgs(neighbourPid, process.execPath, '-e', serverScript));
     t.teardown(() => server.kill());
     await once(server.stdout, 'data');
     const clientScript = `require('net').connect(80, '198.51.100.2').setTimeout(20000, process.exit)
@@ -176,9 +176,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a subPath that is replaced with a symlink during container start cannot escape the volume',
     async (t) => {
-      const outside = `${node.directory}/outside`;
-      mkdirSync(outside);
-      writeFileSync(`${outside}/file`, 'of the machine');
+      const outsideDirectory = `${node.directory}/outside`;
+      mkdirSync(outsideDirectory);
+      writeFileSync(`${outsideDirectory}/file`, 'of the machine');
       const subPathDirectory = `${node.directory}/node/pods/uid-race/volumes/data/part`;
       const { runtime } = node.kubelet;
       const realStartContainer = runtime.StartContainer;
@@ -188,7 +188,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         // path.
         startCount += 1;
         rmSync(subPathDirectory, { recursive: true });
-        if (startCount === 1) symlinkSync(outside, subPathDirectory);
+        if (startCount === 1) symlinkSync(outsideDirectory, subPathDirectory);
         else mkdirSync(subPathDirectory);
         return realStartContainer.call(runtime, id);
       };
@@ -241,8 +241,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   });
 
   await t.test('a link in a volume cannot make a starting container create files on the host', async (t) => {
-    const outside = `${node.directory}/untouched`;
-    mkdirSync(outside);
+    const outsideDirectory = `${node.directory}/untouched`;
+    mkdirSync(outsideDirectory);
     // The symlinks go through /proc to the file descriptors and working directory of the process that sets up
     // the mounts.
     const linkTargets = [
@@ -251,13 +251,13 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
     ];
     const dataMount = { name: 'data', mountPath: '/data' };
-    const links = linkTargets.map((target, index) => `ln -s /proc/self/${target}${outside} /data/${index}`);
+    const linkCommands = linkTargets.map((target, index) => `ln -s /proc/self/${target}${outsideDirectory} /data/${index}`);
     const pod = createPod(node, 'magic-links', {
       ...neverRestart,
       hostPID: true,
       volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
       initContainers: [
-        { ...scriptContainer(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
+        { ...scriptContainer(linkCommands.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
       ],
       containers: linkTargets.map((_, index) => ({
         ...scriptContainer('true', { volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }] }),
@@ -265,20 +265,20 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       })),
     });
     for (const index of linkTargets.keys()) await pod.terminated(`link-${index}`);
-    t.strictSame(readdirSync(outside), []);
+    t.strictSame(readdirSync(outsideDirectory), []);
     await node.deletePods();
   });
 
   await t.test(
     'PID 1 of a shared PID namespace has no capabilities and no access to host files',
     async (t) => {
-      const inspection =
+      const checkScript =
         'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
       const securityContext = { capabilities: { add: ['SYS_PTRACE'] } };
       const pod = createPod(node, 'process-one', {
         ...neverRestart,
         shareProcessNamespace: true,
-        containers: [scriptContainer(inspection, { securityContext })],
+        containers: [scriptContainer(checkScript, { securityContext })],
       });
       t.match(await pod.output(), /^0\n\/memfd:.*\nCapPrm:\s+0+\n$/);
       await node.deletePods();
@@ -323,8 +323,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const pod = createPod(node, 'begun', { containers: [scriptContainer('exec sleep 300')] });
     await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
-    const init = await recordedProcess(world, `${folder}/init`);
-    assert.ok(init);
+    const initProcess = await recordedProcess(world, `${folder}/init`);
+    assert.ok(initProcess);
     await node.kubelet.stop();
     const containerRecord = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
     await world.disk.writeFileAtomic(
@@ -332,16 +332,16 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       JSON.stringify({ ...containerRecord, startedAtMs: 0, process: undefined }),
     );
     await node.restart();
-    for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1) await world.timers.sleep(25);
-    t.notOk(await world.processes.isAlive(init));
+    for (let attempt = 0; attempt < 1_000 && (await world.processes.isAlive(initProcess)); attempt += 1) await world.timers.sleep(25);
+    t.notOk(await world.processes.isAlive(initProcess));
     // The killed process stays a zombie until it is reaped, so look for a process with a different start
     // time.
     const findNewProcess = async () => {
       const recorded = await recordedProcess(world, `${folder}/init`);
-      return recorded?.startToken === init.startToken ? undefined : recorded;
+      return recorded?.startToken === initProcess.startToken ? undefined : recorded;
     };
     let newProcess = await findNewProcess();
-    for (let n = 0; n < 1_000 && newProcess === undefined; n += 1) {
+    for (let attempt = 0; attempt < 1_000 && newProcess === undefined; attempt += 1) {
       await world.timers.sleep(25);
       newProcess = await findNewProcess();
     }
@@ -386,12 +386,12 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
       await createPod(node, 'first', { ...neverRestart, containers: [scriptContainer('exec sleep 300')] }).untilReady();
-      const init = await recordedProcess(
+      const initProcess = await recordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,
       );
-      assert.ok(init);
-      t.ok(await killGroup(world, init));
+      assert.ok(initProcess);
+      t.ok(await killGroup(world, initProcess));
     },
   );
 
@@ -421,7 +421,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test('nothing is mounted on the machine, and nothing is left after the node stops', async (t) => {
     const whileRunning = hostResourcesOf(node.directory);
     t.strictSame(whileRunning.mounts, []);
-    t.ok(whileRunning.processes.length > 0 && whileRunning.links.length > 0);
+    t.ok(whileRunning.processes.length > 0 && whileRunning.interfaces.length > 0);
     await node.destroy();
     t.strictSame(hostResourcesOf(node.directory), noResources);
   });

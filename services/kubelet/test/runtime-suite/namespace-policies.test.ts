@@ -27,8 +27,8 @@ import { runScript } from './run-script.js';
  * The third octet of the first node's pod CIDR. Both nodes run on this host, and a random value avoids
  * collisions with other test runs.
  */
-const octet = 1 + world.random.int(249);
-const nodes = [octet, octet + 1].map((number) => {
+const subnetOctet = 1 + world.random.int(249);
+const nodes = [subnetOctet, subnetOctet + 1].map((number) => {
   const podCidr = `10.94.${number}.0/24`;
   const randomSuffix = world.random
     .int(2 ** 31)
@@ -129,13 +129,13 @@ const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
           from: [
             {
               ipBlock: {
-                cidr: `10.94.${octet}.0/24`,
-                except: [`10.94.${octet}.14/32`, `10.94.${octet}.16/31`],
+                cidr: `10.94.${subnetOctet}.0/24`,
+                except: [`10.94.${subnetOctet}.14/32`, `10.94.${subnetOctet}.16/31`],
               },
             },
           ],
         },
-        { from: [{ ipBlock: { cidr: `10.94.${octet}.16/32` } }] },
+        { from: [{ ipBlock: { cidr: `10.94.${subnetOctet}.16/32` } }] },
       ],
     }),
   ],
@@ -174,7 +174,7 @@ async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<rea
   return response;
 }
 
-const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
+const runNft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
 
 t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
@@ -197,8 +197,8 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
       const { podCidr } = network;
       const desiredTable = buildFilterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
       const { apply: change, cleanUp } = diffTables(table, appliedTables.get(name), desiredTable);
-      if (change !== '') await nft(change);
-      if (cleanUp !== '') await nft(cleanUp);
+      if (change !== '') await runNft(change);
+      if (cleanUp !== '') await runNft(cleanUp);
       appliedTables.set(name, desiredTable);
     }
   };
@@ -217,17 +217,17 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
                 ['UDP', 80],
               ] as const
             ).map(([protocol, port]) => {
-              const isOpen = allowed(index, { from: { pod: from }, to: { pod: to }, protocol, port }).allowed;
-              const waitMs = isOpen ? allowedTimeoutMs : blockedTimeoutMs;
+              const isAllowed = allowed(index, { from: { pod: from }, to: { pod: to }, protocol, port }).allowed;
+              const waitMs = isAllowed ? allowedTimeoutMs : blockedTimeoutMs;
               const name = `${podKeys[podIndex]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
-              return { address: addressOf(to), port, protocol, waitMs, isOpen, name };
+              return { address: addressOf(to), port, protocol, waitMs, isOpen: isAllowed, name };
             }),
           );
           const child = probers[podIndex];
           assert.ok(child);
           const responses = await probe(child, queries);
-          return queries.flatMap(({ name, isOpen }, n) =>
-            responses[n] === isOpen ? [] : [`${name} should be ${isOpen ? 'open' : 'closed'}`],
+          return queries.flatMap(({ name, isOpen: isAllowed }, n) =>
+            responses[n] === isAllowed ? [] : [`${name} should be ${isAllowed ? 'open' : 'closed'}`],
           );
         }),
       );

@@ -58,7 +58,7 @@ interface FamilyAddresses {
   /** Converts the IPv4 address of a node or pod to its address in this family. */
   readonly fromIpv4: (address: string) => string;
   readonly clusterIp: string;
-  readonly outside: string;
+  readonly outsideClientIp: string;
   readonly externalIp: string;
   readonly loadBalancerIp: string;
   /** A CIDR that contains all pods and nodes. */
@@ -68,7 +68,7 @@ const ipv4: FamilyAddresses = {
   family: 'IPv4',
   fromIpv4: (address) => address,
   clusterIp: '10.95.0.1',
-  outside: '203.0.113.2',
+  outsideClientIp: '203.0.113.2',
   externalIp: '198.51.100.1',
   loadBalancerIp: '198.51.100.2',
   clusterCidr: '10.94.0.0/16',
@@ -77,7 +77,7 @@ const ipv6: FamilyAddresses = {
   family: 'IPv6',
   fromIpv4: ipv6Of,
   clusterIp: 'fd00:95::1',
-  outside: 'fd00:203::2',
+  outsideClientIp: 'fd00:203::2',
   externalIp: '2001:db8::1',
   loadBalancerIp: '2001:db8::2',
   clusterCidr: 'fd00::/32',
@@ -103,7 +103,7 @@ async function startSharedMachine(t: Test) {
   const outside = await startHost('outside');
   await connectHosts(
     [machine, '203.0.113.1/24', 'fd00:203::1/64'],
-    [outside, `${ipv4.outside}/24`, `${ipv6.outside}/64`],
+    [outside, `${ipv4.outsideClientIp}/24`, `${ipv6.outsideClientIp}/64`],
   );
   await runScript(
     outside.world,
@@ -144,7 +144,7 @@ async function startSharedMachine(t: Test) {
   return { machine, networks, a, b, c, outside, applyServices, stop };
 }
 
-type Lab = Awaited<ReturnType<typeof startSharedMachine>>;
+type SharedMachine = Awaited<ReturnType<typeof startSharedMachine>>;
 
 /** The IPv4 addresses of pods a, b and c. */
 const [ipA, ipB, ipC] = ['10.94.1.11', '10.94.1.12', '10.94.2.13'];
@@ -177,7 +177,7 @@ async function testSharedMachine(t: Test): Promise<void> {
   });
 }
 
-async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promise<void> {
+async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresses): Promise<void> {
   const { machine, a, b, c, outside, applyServices } = lab;
   const { family, fromIpv4 } = addresses;
   const webService = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
@@ -191,8 +191,8 @@ async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promis
     for (const options of [{}, udp]) {
       const expectedResponses = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
       t.equal(await expectResponses({ from: b, to: serviceAddress }, expectedResponses(fromIpv4(ipB)), options), 'all', 'a pod');
-      t.equal(await expectResponses({ from: outside, to: nodePort1 }, expectedResponses(addresses.outside), options), 'all');
-      t.equal(await expectResponses({ from: outside, to: nodePort2 }, expectedResponses(addresses.outside), options), 'all');
+      t.equal(await expectResponses({ from: outside, to: nodePort1 }, expectedResponses(addresses.outsideClientIp), options), 'all');
+      t.equal(await expectResponses({ from: outside, to: nodePort2 }, expectedResponses(addresses.outsideClientIp), options), 'all');
       const [, client = ''] = (await machine.request(serviceAddress, options)).split(' ');
       t.ok([fromIpv4('10.94.1.1'), fromIpv4('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
@@ -214,15 +214,15 @@ async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promis
   });
 
   await t.test('traffic policy Local: each node has its own rules', async (t) => {
-    const local = makeService('web', {
+    const localService = makeService('web', {
       ...webService.spec,
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
-    await applyServices([local], { web: [ipC] });
+    await applyServices([localService], { web: [ipC] });
     t.equal(await c.request(serviceAddress), `${ipC} ${fromIpv4('10.94.2.1')}`);
     t.equal(await b.request(serviceAddress, shortWait), 'no answer');
-    t.equal(await outside.request(nodePort2), `${ipC} ${addresses.outside}`);
+    t.equal(await outside.request(nodePort2), `${ipC} ${addresses.outsideClientIp}`);
     t.equal(await outside.request(nodePort1, shortWait), 'no answer');
     t.equal(await b.request(nodePort1), `${ipC} ${fromIpv4(ipB)}`, 'pods of the node reach all endpoints');
   });
@@ -259,7 +259,7 @@ async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promis
       { loadBalancer: { ingress: [{ ip: addresses.loadBalancerIp }] } },
     );
     await applyServices([loadBalancer], { web: [ipA] });
-    t.equal(await outside.request(joinHostPort(addresses.externalIp, 80)), `${ipA} ${addresses.outside}`);
+    t.equal(await outside.request(joinHostPort(addresses.externalIp, 80)), `${ipA} ${addresses.outsideClientIp}`);
     t.equal(await outside.request(joinHostPort(addresses.loadBalancerIp, 80), shortWait), 'no answer');
     t.equal(await b.request(joinHostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });
@@ -366,7 +366,7 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
     spec: { nodeName: 'node-2', containers: [] },
     status: { podIP: ipC },
   };
-  const isolate = async (cidr: string) => {
+  const allowOnlyFrom = async (cidr: string) => {
     const policy: NetworkPolicy = {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
@@ -384,9 +384,9 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
     await runScript(host.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
   };
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`);
-  await isolate('198.18.0.2/32');
+  await allowOnlyFrom('198.18.0.2/32');
   t.equal(await host.request('10.95.0.1:80', shortWait), 'no answer', 'a policy isolates the pod');
-  await isolate('198.18.0.1/32');
+  await allowOnlyFrom('198.18.0.1/32');
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`, "a policy allows the node's address");
 }
 

@@ -13,7 +13,7 @@ const createTestPod = TestPod.create;
 export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',
-    not: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
+    unsupportedBy: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
     run: async (node) => {
       const prefix = uniqueName('sized');
       const runWithMemoryVolume = (name: string, emptyDir: object, limits: Record<string, string>) =>
@@ -41,7 +41,7 @@ export const nodeFacilities: readonly Behaviour[] = [
   },
   {
     name: 'setHostnameAsFQDN and hostnameOverride set the host name',
-    not: { process: 'only the HOSTNAME variable is set' },
+    unsupportedBy: { process: 'only the HOSTNAME variable is set' },
     run: async (node) => {
       const createPod = (name: string, spec: object) =>
         createTestPod(node, name, {
@@ -52,16 +52,16 @@ export const nodeFacilities: readonly Behaviour[] = [
         });
       const fqdnPod = createPod('fqdn', { setHostnameAsFQDN: true });
       const overridePod = createPod('overridden', { hostnameOverride: 'a.example' });
-      const long = createPod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
+      const tooLongPod = createPod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
       const name = 'fqdn.db.default.svc.cluster.local';
       assert.equal(await fqdnPod.output(), `${name}\n${name}\tfqdn\n`);
       assert.equal(await overridePod.output(), 'a.example\na.example\n');
-      await long.until('refused', () => long.events().some((text) => /SandBox .* is too long/.test(text)));
+      await tooLongPod.until('refused', () => tooLongPod.events().some((text) => /SandBox .* is too long/.test(text)));
     },
   },
   {
     name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
-    not: { process: 'only in arguments that begin with the mount path' },
+    unsupportedBy: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
       const talker = createTestPod(node, 'talker', { containers: [scriptContainer('echo collect me; exec sleep 300')] });
       const logFiles = [

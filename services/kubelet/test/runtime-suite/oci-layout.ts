@@ -18,7 +18,7 @@ import { type TarMember, tarArchive } from './tar-archive.js';
 interface Layer {
   /** Maps paths in the layer to text. A name that begins with `.wh.` is a whiteout. */
   readonly files?: Readonly<Record<string, string>>;
-  readonly links?: Readonly<Record<string, string>>;
+  readonly symlinks?: Readonly<Record<string, string>>;
   /** Host executables to copy into the layer, along with their shared libraries. */
   readonly programs?: readonly string[];
   /** Raw tar entries. If set, the other fields are ignored. */
@@ -58,7 +58,7 @@ export function writeOciLayout(
   writeFileSync(join(directory, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }));
 }
 
-function packLayer({ files = {}, links = {}, programs = [], members }: Layer): Buffer {
+function packLayer({ files = {}, symlinks = {}, programs = [], members }: Layer): Buffer {
   if (members !== undefined) return tarArchive(members);
   const root = mkdtempSync(join(tmpdir(), 'kubelab-layer-'));
   try {
@@ -68,11 +68,11 @@ function packLayer({ files = {}, links = {}, programs = [], members }: Layer): B
       return join(root, path);
     };
     for (const [path, text] of Object.entries(files)) writeFileSync(preparePath(path), text);
-    for (const [path, target] of Object.entries(links)) symlinkSync(target, preparePath(path));
+    for (const [path, target] of Object.entries(symlinks)) symlinkSync(target, preparePath(path));
     for (const program of programs) {
       // For a static program, ldd lists no libraries.
-      const { stdout: listed } = spawnSync('ldd', [program], { encoding: 'utf8' });
-      const libraries = [...listed.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
+      const { stdout: lddOutput } = spawnSync('ldd', [program], { encoding: 'utf8' });
+      const libraries = [...lddOutput.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
       for (const path of [program, ...libraries])
         cpSync(path, preparePath(path), { dereference: true, mode: 0 });
     }

@@ -20,7 +20,7 @@ const udpPort = 80;
 const repeatMs = 200;
 
 if (process.send !== undefined) {
-  const listening = tcpPorts.map(
+  const listenPromises = tcpPorts.map(
     (port) =>
       new Promise<void>((resolve) => {
         createServer((socket) => socket.on('error', () => socket.destroy()).pipe(socket)).listen(
@@ -31,7 +31,7 @@ if (process.send !== undefined) {
   );
   const udpEchoSocket = createSocket('udp4');
   udpEchoSocket.on('message', (data, { address, port }) => udpEchoSocket.send(data, port, address));
-  listening.push(new Promise((resolve) => udpEchoSocket.bind(udpPort, resolve)));
+  listenPromises.push(new Promise((resolve) => udpEchoSocket.bind(udpPort, resolve)));
   process.on('message', async (probes: readonly Probe[]) => {
     process.send?.(
       await Promise.all(
@@ -42,7 +42,7 @@ if (process.send !== undefined) {
     );
   });
   process.on('disconnect', () => process.exit(0));
-  void Promise.all(listening).then(() => process.send?.('listening'));
+  void Promise.all(listenPromises).then(() => process.send?.('listening'));
 }
 
 const persistentSockets = new Map<string, Socket>();
@@ -51,10 +51,10 @@ function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boo
   const socket: Socket = persistentSockets.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
   persistentSockets.set(host, socket);
   return new Promise((resolve) => {
-    const finish = (isOpen: boolean) => {
+    const finish = (isReachable: boolean) => {
       clearTimeout(timer);
       socket.off('data', onData);
-      resolve(isOpen);
+      resolve(isReachable);
     };
     const onData = () => socket.bytesRead === socket.bytesWritten && finish(true);
     const timer = setTimeout(() => finish(false), waitMs);
@@ -65,10 +65,10 @@ function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boo
 function probeTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
-    const finish = (isOpen: boolean) => {
+    const finish = (isReachable: boolean) => {
       clearTimeout(timer);
       socket.destroy();
-      resolve(isOpen);
+      resolve(isReachable);
     };
     const timer = setTimeout(() => finish(false), waitMs);
     socket.on('connect', () => finish(true));
@@ -86,11 +86,11 @@ function probeUdp({ address, port, waitMs }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     const send = () => socket.send('ping', port, address, () => undefined);
-    const finish = (isOpen: boolean) => {
+    const finish = (isReachable: boolean) => {
       clearTimeout(timer);
       clearInterval(resendTimer);
       socket.close();
-      resolve(isOpen);
+      resolve(isReachable);
     };
     const resendTimer = setInterval(send, repeatMs); // UDP has no retransmission of its own.
     const timer = setTimeout(() => finish(false), waitMs);

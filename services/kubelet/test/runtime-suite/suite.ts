@@ -9,10 +9,10 @@ import { centralLogs } from './behaviours/central-logs.js';
 import { confinement } from './behaviours/confinement.js';
 import { fileBehaviours } from './behaviours/files.js';
 import { imageSettings } from './behaviours/image-settings.js';
-import { isolation } from './behaviours/isolation.js';
+import { isolationBehaviours } from './behaviours/isolation.js';
 import { lifecycleBehaviours } from './behaviours/life.js';
-import { limits } from './behaviours/limits.js';
-import { owners } from './behaviours/owners.js';
+import { limitBehaviours } from './behaviours/limits.js';
+import { volumeOwnership } from './behaviours/owners.js';
 import { processes } from './behaviours/processes.js';
 import { settings } from './behaviours/settings.js';
 import { usage } from './behaviours/usage.js';
@@ -29,12 +29,12 @@ export const behaviours: readonly Behaviour[] = [
   ...fileBehaviours,
   ...processes,
   ...imageSettings,
-  ...owners,
+  ...volumeOwnership,
   ...nodeFacilities,
   ...settings,
-  ...isolation,
+  ...isolationBehaviours,
   ...confinement,
-  ...limits,
+  ...limitBehaviours,
   ...usage,
   ...centralLogs,
 ];
@@ -55,7 +55,7 @@ export async function runSuite(
   if (unlimited !== undefined) skipCgroupTests(t, unlimited);
   const supported = behaviours.filter(
     (behaviour) =>
-      behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
+      behaviour.unsupportedBy?.[runtime] === undefined && (unlimited === undefined || !limitBehaviours.includes(behaviour)),
   );
   const queue = [...supported];
   const runWorker = async () => {
@@ -87,8 +87,8 @@ export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise
 async function verify(behaviour: Behaviour, node: TestNode): Promise<void> {
   const rejectionPattern = behaviour.rejectedBy?.[node.runtimeName];
   const { sinceContainerd } = behaviour;
-  const isSupported = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
-  if (rejectionPattern === undefined || isSupported) return behaviour.run(node);
+  const isContainerdNewEnough = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
+  if (rejectionPattern === undefined || isContainerdNewEnough) return behaviour.run(node);
   const name = `refused-${behaviours.indexOf(behaviour)}`;
   const pod = behaviour.createRejectedPod?.(node, name);
   assert.ok(pod, `${behaviour.name} needs a refusedPod`);

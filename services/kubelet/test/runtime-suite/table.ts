@@ -4,9 +4,9 @@ import { behaviours } from './suite.js';
 
 const runtimes: readonly RuntimeUnderTest[] = ['process', 'namespace', 'cri'];
 
-function cellOf({ not, rejectedBy }: Behaviour, runtime: RuntimeUnderTest): string {
+function cellOf({ unsupportedBy, rejectedBy }: Behaviour, runtime: RuntimeUnderTest): string {
   if (rejectedBy?.[runtime] !== undefined) return 'refused';
-  return not?.[runtime] === undefined ? 'yes' : `no: ${not[runtime]}`;
+  return unsupportedBy?.[runtime] === undefined ? 'yes' : `no: ${unsupportedBy[runtime]}`;
 }
 
 /** Returns docs/reference/runtime-behaviour.md, with a row for each behaviour that some runtime lacks. */

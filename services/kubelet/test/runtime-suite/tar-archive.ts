@@ -31,21 +31,21 @@ export function tarArchive(members: readonly TarMember[]): Buffer {
 function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, size }: TarMember): Buffer[] {
   const data = Buffer.from(text, 'latin1');
   const header = Buffer.alloc(512);
-  const octal = (value: number, digits: number) => `${value.toString(8).padStart(digits, '0')}\0`;
+  const toOctalField = (value: number, digits: number) => `${value.toString(8).padStart(digits, '0')}\0`;
   // The fields of a ustar header, by byte offset. The checksum at offset 148 is filled in below.
   const fields: [number, string][] = [
     [0, name],
-    [100, octal(mode, 7)],
-    [108, octal(0, 7)],
-    [116, octal(0, 7)],
-    [124, octal(size ?? data.length, 11)],
-    [136, octal(1_700_000_000, 11)],
+    [100, toOctalField(mode, 7)],
+    [108, toOctalField(0, 7)],
+    [116, toOctalField(0, 7)],
+    [124, toOctalField(size ?? data.length, 11)],
+    [136, toOctalField(1_700_000_000, 11)],
     [148, ' '.repeat(8)],
     [156, type],
     [157, target],
     [257, 'ustar\x0000'],
-    [329, octal(1, 7)],
-    [337, octal(3, 7)],
+    [329, toOctalField(1, 7)],
+    [337, toOctalField(3, 7)],
   ];
   for (const [offset, value] of fields) header.write(value, offset, 'latin1');
   const sum = header.reduce((total, byte) => total + byte, 0);

@@ -12,14 +12,14 @@ type Handlers = { readonly [Name in keyof CriCalls]?: (request: RequestOf<Name>)
  * Returns a function that stops the server.
  */
 export async function serveCri(socket: string, handlers: Handlers): Promise<() => void> {
-  let items: ResponseOf<'listPodSandbox'>['items'] = [];
+  let sandboxes: ResponseOf<'listPodSandbox'>['items'] = [];
   const mergedHandlers: Handlers = {
     runPodSandbox: ({ config }) => {
       const { metadata, labels, annotations } = config ?? {};
-      items = [{ id: 'remote', state: 'SANDBOX_READY', metadata, labels, annotations }];
+      sandboxes = [{ id: 'remote', state: 'SANDBOX_READY', metadata, labels, annotations }];
       return { podSandboxId: 'remote' };
     },
-    listPodSandbox: () => ({ items }),
+    listPodSandbox: () => ({ items: sandboxes }),
     podSandboxStatus: () => ({ status: { network: { ip: '10.0.0.7' } } }),
     createContainer: () => ({ containerId: 'c' }),
     ...handlers,

@@ -5,7 +5,7 @@ import { readTar, type TarEntry, TarError } from '@kubelab/registry';
 import t from 'tap';
 import { type TarMember, tarArchive } from '../runtime-suite/tar-archive.js';
 
-async function* inChunks(archive: Buffer, bytes: number) {
+async function* splitIntoChunks(archive: Buffer, bytes: number) {
   for (let offset = 0; offset < archive.length; offset += bytes)
     yield archive.subarray(offset, offset + bytes);
 }
@@ -13,18 +13,18 @@ async function* inChunks(archive: Buffer, bytes: number) {
 async function parseArchive(archive: Buffer, chunkBytes = 1000) {
   const entries: TarEntry[] = [];
   const dataChunks: Buffer[] = [];
-  for await (const item of readTar(inChunks(archive, chunkBytes)))
+  for await (const item of readTar(splitIntoChunks(archive, chunkBytes)))
     if (Buffer.isBuffer(item)) dataChunks.push(item);
     else entries.push(item);
   return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...dataChunks]) };
 }
 
 t.test('entries are parsed correctly for any chunk size', async (t) => {
-  const long = `${'d'.repeat(120)}/file`;
+  const longPath = `${'d'.repeat(120)}/file`;
   const archive = tarArchive([
     { name: './', type: '5' },
     { name: './etc//passwd', text: 'x'.repeat(1500) },
-    { name: 'short', pax: { path: long, 'SCHILY.xattr.user.a': '\x00\xff' }, text: 'y' },
+    { name: 'short', pax: { path: longPath, 'SCHILY.xattr.user.a': '\x00\xff' }, text: 'y' },
     { name: 'old-folder/', type: '\0' },
     { name: 'again', type: '1', target: 'etc/passwd' },
     { name: 'run', type: '2', target: '/../../tmp' },
@@ -36,7 +36,7 @@ t.test('entries are parsed correctly for any chunk size', async (t) => {
       [
         ['', 'directory', 0],
         ['etc/passwd', 'file', 1500],
-        [long, 'file', 1],
+        [longPath, 'file', 1],
         ['old-folder', 'directory', 0],
         ['again', 'link', 0],
         ['run', 'symlink', 0],

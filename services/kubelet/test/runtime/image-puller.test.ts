@@ -2,11 +2,11 @@ import t from 'tap';
 import { formatDuration } from '../../src/pod/containers/image-puller.js';
 import { type AuthConfig, RuntimeError } from '../../src/runtime/cri.js';
 import { credentialsHash } from '../../src/runtime/pull-records.js';
-import { main } from '../cluster.js';
+import { mainContainerStatus } from '../cluster.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
-const image = (name: string, overrides: object = {}) => ({ containers: [{ name: 'main', image: name, ...overrides }] });
-const waitingState = (kubelet: VirtualKubelet, name: string) => main(kubelet.pod(name))?.state?.waiting;
+const specWithImage = (name: string, overrides: object = {}) => ({ containers: [{ name: 'main', image: name, ...overrides }] });
+const waitingState = (kubelet: VirtualKubelet, name: string) => mainContainerStatus(kubelet.pod(name))?.state?.waiting;
 
 /**
  * Creates a virtual kubelet without images. Each image pull calls `pull` and records the username of its
@@ -35,8 +35,8 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   Object.assign(kubelet.runtime, {
     PullProgress: async () => ({ doneBytes: 45_100_000, totalBytes: 150_000_000 }),
   });
-  kubelet.addPod('slow', image('web'));
-  kubelet.addPod('gone', image('other'));
+  kubelet.addPod('slow', specWithImage('web'));
+  kubelet.addPod('gone', specWithImage('other'));
   await kubelet.advanceTime(20_000);
   t.strictSame(waitingState(kubelet, 'slow'), {
     reason: 'ContainerCreating',
@@ -46,7 +46,7 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('gone'), undefined);
   await kubelet.advanceTime(30_000);
-  t.ok(main(kubelet.pod('slow'))?.ready);
+  t.ok(mainContainerStatus(kubelet.pod('slow'))?.ready);
   t.strictSame(
     kubelet.events().filter((event) => /"web"/.test(event)),
     [
@@ -69,13 +69,13 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
     },
   });
   const pinned = `busybox@sha256:${'0'.repeat(64)}`;
-  kubelet.addPod('pinned', image(pinned));
-  kubelet.addPod('never', image('busybox:1', { imagePullPolicy: 'Never' }));
-  kubelet.addPod('stored', image('busybox:stored'));
-  kubelet.addPod('none', image('busybox:none'));
+  kubelet.addPod('pinned', specWithImage(pinned));
+  kubelet.addPod('never', specWithImage('busybox:1', { imagePullPolicy: 'Never' }));
+  kubelet.addPod('stored', specWithImage('busybox:stored'));
+  kubelet.addPod('none', specWithImage('busybox:none'));
   await kubelet.advanceTime(3_000);
-  t.match(main(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
-  t.ok(main(kubelet.pod('never'))?.ready);
+  t.match(mainContainerStatus(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
+  t.ok(mainContainerStatus(kubelet.pod('never'))?.ready);
   t.match(waitingState(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
   const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
   t.strictSame(events.sort(), [
@@ -103,15 +103,15 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
       data: secret(name),
     });
   const withPullSecrets = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
-  kubelet.addPod('app', { ...image('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
+  kubelet.addPod('app', { ...specWithImage('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
   await kubelet.advanceTime(3_000);
-  t.ok(main(kubelet.pod('app'))?.ready);
+  t.ok(mainContainerStatus(kubelet.pod('app'))?.ready);
   t.strictSame(pulls, ['old', 'new']);
   t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
-  kubelet.addPod('public', { ...image('other.io/app'), ...withPullSecrets('new') });
+  kubelet.addPod('public', { ...specWithImage('other.io/app'), ...withPullSecrets('new') });
   await kubelet.advanceTime(500);
   t.equal(pulls.at(-1), undefined, 'secrets of other registries are not sent');
-  kubelet.addPod('refused', { ...image('r.io/other'), ...withPullSecrets('old', 'old') });
+  kubelet.addPod('refused', { ...specWithImage('r.io/other'), ...withPullSecrets('old', 'old') });
   await kubelet.advanceTime(500);
   t.ok(
     kubelet.events().includes('Failed: Failed to pull image "r.io/other": denied'),
@@ -127,7 +127,7 @@ t.test(
     const { kubelet, pulls } = setUp(async () => {
       if (shouldFail) throw new RuntimeError('no such host');
     });
-    kubelet.addPod('a', image('web', { imagePullPolicy: 'Always' }));
+    kubelet.addPod('a', specWithImage('web', { imagePullPolicy: 'Always' }));
     await kubelet.advanceTime(5_000);
     t.strictSame(waitingState(kubelet, 'a'), {
       reason: 'ImagePullBackOff',
@@ -136,12 +136,12 @@ t.test(
     t.equal(pulls.length, 1);
     shouldFail = false;
     await kubelet.advanceTime(10_000);
-    t.ok(main(kubelet.pod('a'))?.ready);
-    kubelet.addPod('b', image('web', { imagePullPolicy: 'Always' }));
-    kubelet.addPod('c', image('web', { imagePullPolicy: 'Never' }));
+    t.ok(mainContainerStatus(kubelet.pod('a'))?.ready);
+    kubelet.addPod('b', specWithImage('web', { imagePullPolicy: 'Always' }));
+    kubelet.addPod('c', specWithImage('web', { imagePullPolicy: 'Never' }));
     await kubelet.advanceTime(1_000);
     t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
-    t.ok(main(kubelet.pod('c'))?.ready);
+    t.ok(mainContainerStatus(kubelet.pod('c'))?.ready);
     kubelet.stop();
   },
 );
@@ -151,8 +151,8 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
   kubelet.runtime.ImageStatus = async () => {
     throw new RuntimeError('blob sha256:12 is damaged');
   };
-  kubelet.addPod('name', image('Web:latest'));
-  kubelet.addPod('damaged', image('web'));
+  kubelet.addPod('name', specWithImage('Web:latest'));
+  kubelet.addPod('damaged', specWithImage('web'));
   await kubelet.advanceTime(1_000);
   t.match(waitingState(kubelet, 'name'), {
     reason: 'InvalidImageName',
@@ -186,10 +186,10 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
       metadata: { name: 'key', namespace: 'default' },
       data,
     });
-    kubelet.addPod('owner', { ...image('r.io/app'), imagePullSecrets: [{ name: 'key' }] });
-    kubelet.addPod('other', image('r.io/app'));
+    kubelet.addPod('owner', { ...specWithImage('r.io/app'), imagePullSecrets: [{ name: 'key' }] });
+    kubelet.addPod('other', specWithImage('r.io/app'));
     await kubelet.advanceTime(3_000);
-    const ready = ['owner', 'other'].map((name) => main(kubelet.pod(name))?.ready);
+    const ready = ['owner', 'other'].map((name) => mainContainerStatus(kubelet.pod(name))?.ready);
     t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);
     kubelet.stop();
   }

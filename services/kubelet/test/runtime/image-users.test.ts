@@ -24,12 +24,12 @@ t.test('a truncated usage record is rewritten', async (t) => {
 
 t.test('garbage collection keeps an image that a container on another node uses', async (t) => {
   const store = new ImageStore(world, `${directory}/shared`);
-  const imagesOf = (separateNode: string) =>
+  const imagesOnNode = (separateNode: string) =>
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });
-  const rootfs = await imagesOf('node-1').rootOf([]);
-  await imagesOf('node-1').use(rootfs, `${directory}/container-of-node-1`);
-  await imagesOf('node-2').collectGarbage([], { layouts: true });
+  const rootfs = await imagesOnNode('node-1').rootOf([]);
+  await imagesOnNode('node-1').use(rootfs, `${directory}/container-of-node-1`);
+  await imagesOnNode('node-2').collectGarbage([], { includesLayouts: true });
   t.ok(await world.disk.exists(rootfs));
-  await imagesOf('node-1').collectGarbage([], { layouts: true });
+  await imagesOnNode('node-1').collectGarbage([], { includesLayouts: true });
   t.notOk(await world.disk.exists(rootfs), 'node-1 sees that its container is gone');
 });

@@ -65,13 +65,13 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
   await dnsSetup.prepare(pod);
   const [program = '', ...args] = await dnsSetup.wrapCommand(pod, ['cat', '/etc/resolv.conf']);
   const bindMountCommand = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
-  const isAllowed = await execFileAsync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bindMountCommand]).then(
+  const canMount = await execFileAsync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bindMountCommand]).then(
     () => true,
     () => false,
   );
-  t.equal(program, isAllowed ? '/usr/bin/unshare' : 'cat');
+  t.equal(program, canMount ? '/usr/bin/unshare' : 'cat');
   const { stdout } = await execFileAsync(program, args);
-  t.equal(stdout.startsWith('nameserver 10.96.0.10\nsearch shop.svc.cluster.local '), isAllowed);
+  t.equal(stdout.startsWith('nameserver 10.96.0.10\nsearch shop.svc.cluster.local '), canMount);
 });
 
 /** Starts a DNS server that resolves one name, to 127.0.0.77. */
@@ -129,14 +129,14 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
 t.test('names with many dots are tried as they are first, then with the search list', async (t) => {
   const server = await startServer(t, 'db.shop.svc.cluster.local');
   // Stands in for the DNS servers of this machine, so that the test never queries them.
-  const machine = `
+  const hostResolverStub = `
     const dns = require('node:dns');
     dns.promises.lookup = async (name) => {
       if (name === 'a.example') return { address: '127.0.0.78', family: 4 };
       throw Object.assign(new Error('not found: ' + name), { code: 'ENOTFOUND', syscall: 'getaddrinfo' });
     };
     dns.lookup = (name, ...others) => others.at(-1)(new Error('not by the search list'));`;
-  const directory = t.testdir({ 'machine.cjs': machine });
+  const directory = t.testdir({ 'machine.cjs': hostResolverStub });
   const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const options = ['ndots:1'];
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [server] }) };

@@ -5,12 +5,12 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } fro
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
-import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
+import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { privateFiles } from '../../src/runtime/namespace/host/host-layout.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
-import { nodeNames } from '../../src/runtime/namespace/records.js';
+import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
-import { identityOf } from '../../src/runtime/namespace/user.js';
+import { resolveIdentity } from '../../src/runtime/namespace/user.js';
 import { firstHostIdOf, findUserNamespaceProblem } from '../../src/runtime/namespace/user-namespace.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
@@ -18,7 +18,7 @@ const container = { name: 'main', image: 'busybox' };
 
 t.test('container resources are converted to cgroup settings', async (t) => {
   const cgroupSettings = (resources: object) =>
-    linuxContainer(shellPod('p', 'true'), { ...container, resources }).resources;
+    toLinuxContainerConfig(shellPod('p', 'true'), { ...container, resources }).resources;
   const table: [object, object][] = [
     [{}, { cpuQuota: 0, cpuShares: 2, memoryLimitInBytes: 0 }],
     [{ requests: { cpu: '250m' } }, { cpuQuota: 0, cpuShares: 256 }],
@@ -36,7 +36,7 @@ t.test('container resources are converted to cgroup settings', async (t) => {
 t.test("a pod's cgroup gets the sum of the CPU requests, and no container's limit", async (t) => {
   const resources = { requests: { cpu: '250m' }, limits: { cpu: '1', memory: '64Mi' } };
   const containers = ['a', 'b'].map((name) => ({ ...container, name, resources }));
-  t.strictSame(linuxContainer(shellPod('p', 'true', { containers }), container).podResources, {
+  t.strictSame(toLinuxContainerConfig(shellPod('p', 'true', { containers }), container).podResources, {
     cpuPeriod: 100_000,
     cpuQuota: 0,
     cpuShares: 512,
@@ -46,37 +46,37 @@ t.test("a pod's cgroup gets the sum of the CPU requests, and no container's limi
 
 t.test('the securityContext of a container overrides that of the pod', async (t) => {
   const pod = shellPod('p', 'true', { securityContext: { runAsUser: 1, runAsNonRoot: true, fsGroup: 9 } });
-  const { securityContext } = linuxContainer(pod, { ...container, securityContext: { runAsUser: 2 } });
+  const { securityContext } = toLinuxContainerConfig(pod, { ...container, securityContext: { runAsUser: 2 } });
   t.match(securityContext, { runAsUser: 2, runAsNonRoot: true, supplementalGroups: [9], noNewPrivs: false });
-  t.equal(linuxSandbox(shellPod(`${'a'.repeat(62)}.b`, 'true')).hostname, 'a'.repeat(62));
+  t.equal(toLinuxSandboxConfig(shellPod(`${'a'.repeat(62)}.b`, 'true')).hostname, 'a'.repeat(62));
 });
 
 t.test('references select a manifest of an OCI layout', async (t) => {
   const refNameAnnotation = 'org.opencontainers.image.ref.name';
-  const manifest = (digest: string, ref?: string, architecture = 'amd64') => ({
+  const makeManifest = (digest: string, ref?: string, architecture = 'amd64') => ({
     digest,
     size: 1,
     platform: { os: 'linux', architecture },
     ...(ref === undefined ? {} : { annotations: { [refNameAnnotation]: ref } }),
   });
-  const chosenDigest = (manifests: ReturnType<typeof manifest>[], reference: string) =>
+  const chosenDigest = (manifests: ReturnType<typeof makeManifest>[], reference: string) =>
     chooseManifest({ manifests }, reference, 'amd64')?.digest;
-  t.equal(chosenDigest([manifest('a', '1'), manifest('b', '2')], 'tool:2'), 'b');
+  t.equal(chosenDigest([makeManifest('a', '1'), makeManifest('b', '2')], 'tool:2'), 'b');
   t.equal(
-    chosenDigest([manifest('a', 'docker.io/library/tool:2')], 'tool:2'),
+    chosenDigest([makeManifest('a', 'docker.io/library/tool:2')], 'tool:2'),
     'a',
     'the annotation can be a fully qualified name',
   );
-  t.equal(chosenDigest([manifest('a', '1')], 'tool:2'), undefined);
-  t.equal(chosenDigest([manifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
-  t.equal(chosenDigest([manifest('a', '1'), manifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
-  t.equal(chosenDigest([manifest('a', '1', 'arm64'), manifest('b', '1')], 'tool:1'), 'b');
+  t.equal(chosenDigest([makeManifest('a', '1')], 'tool:2'), undefined);
+  t.equal(chosenDigest([makeManifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
+  t.equal(chosenDigest([makeManifest('a', '1'), makeManifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
+  t.equal(chosenDigest([makeManifest('a', '1', 'arm64'), makeManifest('b', '1')], 'tool:1'), 'b');
   t.equal(
-    chosenDigest([manifest('sha256:a')], 'tool@sha256:b'),
+    chosenDigest([makeManifest('sha256:a')], 'tool@sha256:b'),
     undefined,
     'a digest must match even in an untagged layout',
   );
-  t.equal(chosenDigest([manifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
+  t.equal(chosenDigest([makeManifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
   t.strictSame(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
 });
 
@@ -90,15 +90,15 @@ t.test('files that other users cannot read are hidden, except those that contain
   const hiddenPaths = await privateFiles(world, {
     configuration: `${top}/etc`,
     programs: [`${top}/opt`, `${top}/missing`],
-    needed: [`${top}/opt/node/bin`],
+    neededPaths: [`${top}/opt/node/bin`],
   });
   t.strictSame(hiddenPaths.files, [`${top}/etc/a key`]);
   t.strictSame(hiddenPaths.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
 });
 
 t.test('each node has distinct interface and cgroup names', async (t) => {
-  const { bridge, cgroup } = nodeNames('/data/node-1');
-  t.ok(bridge.length <= 15 && bridge !== nodeNames('/data/node-2').bridge);
+  const { bridge, cgroup } = nodeResourceNames('/data/node-1');
+  t.ok(bridge.length <= 15 && bridge !== nodeResourceNames('/data/node-2').bridge);
   t.match(cgroup, /^kubelab-[0-9a-f]{8}$/);
 });
 
@@ -110,11 +110,11 @@ t.test('the user of a container is resolved from passwd and group in its image',
     },
   });
   const resolveUser = (securityContext: object, imageUser = 'nginx') => {
-    const { securityContext: context } = linuxContainer(
+    const { securityContext: context } = toLinuxContainerConfig(
       shellPod('p', 'true', { securityContext }),
       container,
     );
-    return identityOf(world, { context, imageUser, rootfs, container: 'main' });
+    return resolveIdentity(world, { context, imageUser, rootfs, container: 'main' });
   };
   t.match(await resolveUser({ supplementalGroups: [9, 103] }), {
     uid: 101,
@@ -153,7 +153,7 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     uid: 'a',
     annotations: {},
     hostNetwork,
-    linux: linuxSandbox(makePod(overrides)),
+    linux: toLinuxSandboxConfig(makePod(overrides)),
   });
   const fullIdCount = 2 ** 32 - 1;
   t.equal(findUserNamespaceProblem(makeSandboxConfig({}), fullIdCount), undefined);

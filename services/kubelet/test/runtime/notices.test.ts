@@ -1,12 +1,12 @@
-// Tests `Notices`, which collects the progress messages that a starting process writes to file descriptor 3,
+// Tests `StartupNotices`, which collects the progress messages that a starting process writes to file descriptor 3,
 // one per line.
 
 import assert from 'node:assert/strict';
 import t from 'tap';
-import { Notices } from '../../src/runtime/namespace/notices.js';
+import { StartupNotices } from '../../src/runtime/namespace/notices.js';
 import { world } from '../cluster.js';
 
-const shell = (script: string, notices: Notices) =>
+const shell = (script: string, notices: StartupNotices) =>
   world.processes.spawn({
     command: '/bin/sh',
     args: ['-c', script],
@@ -16,7 +16,7 @@ const shell = (script: string, notices: Notices) =>
   });
 
 t.test('messages arrive in order, and the pipe is closed after the final message', async () => {
-  const notices = new Notices(world, 'ready');
+  const notices = new StartupNotices(world, 'ready');
   const script = 'echo first >&3; sleep 0.05; echo ready >&3; sleep 0.2; echo late >&3 || exit 7';
   const child = await shell(`trap '' PIPE; ${script}`, notices);
   while (!notices.has('first')) await notices.waitFor('first', child);
@@ -26,7 +26,7 @@ t.test('messages arrive in order, and the pipe is closed after the final message
 });
 
 t.test('waitFor() resolves if the process exits without sending the message', async () => {
-  const notices = new Notices(world, 'ready');
+  const notices = new StartupNotices(world, 'ready');
   const child = await shell('exit 3', notices);
   await notices.waitFor('ready', child);
   assert.equal(notices.has('ready'), false);

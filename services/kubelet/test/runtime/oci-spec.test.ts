@@ -4,13 +4,13 @@ import { mkdirSync, rmSync } from 'node:fs';
 import type { Container } from '@kubelab/api';
 import { capabilityNames } from '@kubelab/launcher';
 import t from 'tap';
-import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
+import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
 import { parseRuntimeLogError, runCommand } from '../../src/runtime/namespace/monitor.js';
 import {
   capabilitiesOf,
   missingCapabilities,
-  ociSpec,
+  buildOciSpec,
   type SpecInput,
 } from '../../src/runtime/namespace/spec.js';
 import { findSysctlProblem, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
@@ -28,15 +28,15 @@ const sandboxOf = (spec: object = {}) => ({
   ip: '10.64.1.2',
   directory: '/pod',
   createdAtMs: 0,
-  linux: linuxSandbox(shellPod('p', 'true', spec)),
+  linux: toLinuxSandboxConfig(shellPod('p', 'true', spec)),
 });
 const makeLinuxConfig = (securityContext: Container['securityContext'] = {}) =>
-  linuxContainer(shellPod('p', 'true'), { name: 'main', securityContext });
+  toLinuxContainerConfig(shellPod('p', 'true'), { name: 'main', securityContext });
 
 function specOf(overrides: Partial<SpecInput> = {}) {
   const streams = { stdin: false, stdinOnce: false, tty: false };
   const commandConfig = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
-  return ociSpec({
+  return buildOciSpec({
     config: {
       name: 'main',
       attempt: 0,
@@ -55,7 +55,7 @@ function specOf(overrides: Partial<SpecInput> = {}) {
     capabilities: [],
     seccomp: undefined,
     volumes: [],
-    layered: [],
+    overlayFolders: [],
     devices: [],
     cgroups: {},
     cgroupsPath: undefined,
@@ -135,7 +135,7 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
     volumeMounts({
       directory: '/c',
       sandboxDirectory: '/pod',
-      mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', locked: [] })),
+      mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', lockedMountOptions: [] })),
       resolved: new Map([
         ['/var/run', '/run'],
         ['/var/run/link', '/elsewhere'],
@@ -189,11 +189,11 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
       { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
       { steps: [] },
     );
-  const meminfo = { destination: '/proc/meminfo', type: 'bind', source: '/x', options: [] };
+  const meminfoMount = { destination: '/proc/meminfo', type: 'bind', source: '/x', options: [] };
   for (const [spec, feature] of [
     [{ ...specOf(), process: { ...specOf().process, apparmorProfile: 'x' } }, 'AppArmor profiles'],
     [specOf({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
-    [specOf({ volumes: [meminfo] }), 'a mount at /proc/meminfo'],
+    [specOf({ volumes: [meminfoMount] }), 'a mount at /proc/meminfo'],
   ] as const)
     await t.rejects(run(spec), {
       reason: 'CreateContainerError',

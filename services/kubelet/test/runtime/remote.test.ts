@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { GrpcError, grpcCode, formatGrpcTimeout } from '@kubelab/wire/grpc';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
+import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { writeRecord } from '../../src/runtime/process/files.js';
 import { toSandboxConfig } from '../../src/runtime/remote/convert.js';
 import { rotateLog } from '../../src/runtime/remote/logs.js';
@@ -33,7 +33,7 @@ const container = {
 
 const world = createRealWorld({ host: 'remote-test' });
 const execFileAsync = promisify(execFile);
-const inNamespaces = (program: string, ...args: readonly string[]) =>
+const runUnshared = (program: string, ...args: readonly string[]) =>
   execFileAsync('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
 
 /**
@@ -50,18 +50,18 @@ const runInMountNamespace = async (text: string) => {
     import { serveCri } from ${source('fake-cri.js')};
     const world = createRealWorld({ host: 'remote-test' });`;
   const args = ['--input-type=module', '--eval', `${imports}${text}process.exit();`];
-  const { stderr } = await inNamespaces(process.execPath, ...args).catch((error) => error);
+  const { stderr } = await runUnshared(process.execPath, ...args).catch((error) => error);
   return stderr;
 };
 
 t.test('volumes are not deleted with the folders in which their subPaths are mounted', async (t) => {
   const volume = { folder: { a: 'kept', large: 'x'.repeat(1_000_000) }, file: 'kept' };
   const directory = t.testdir({ volume, 'no de': {} });
-  const isAllowed = await inNamespaces('mount', '--bind', directory, directory).then(
+  const canMount = await runUnshared('mount', '--bind', directory, directory).then(
     () => true,
     () => false,
   );
-  if (!isAllowed) return void t.pass(t.name, { skip: 'needs mount namespaces' });
+  if (!canMount) return void t.pass(t.name, { skip: 'needs mount namespaces' });
   const mounts = Object.keys(volume).map((path) => ({
     containerPath: `/${path}`,
     hostPath: `${directory}/volume/${path}`,
@@ -106,7 +106,7 @@ t.test('a sandbox is privileged if one of its containers is', async (t) => {
     const containers = [{ name: 'a' }];
     const initContainers = [{ name: 'b', securityContext: { privileged } }];
     const spec = { containers, initContainers };
-    const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
+    const linux = toLinuxSandboxConfig({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
     return toSandboxConfig({ ...pod, linux }, placement).linux?.securityContext?.privileged;
   };
   t.equal(isPrivileged(true), true);
@@ -116,7 +116,7 @@ t.test('a sandbox is privileged if one of its containers is', async (t) => {
 t.test('only two conditions decide whether a runtime is ready, and systemd gets a slice', async (t) => {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   let cgroupDriver: 'SYSTEMD' | 'CGROUPFS' | undefined;
-  let isConfigured = false;
+  let hasSystemdCgroup = false;
   let parent: string | undefined;
   const stopServer = await serveCri(`${directory}/s`, {
     runtimeConfig: () => {
@@ -124,7 +124,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
       return { linux: { cgroupDriver: cgroupDriver } };
     },
     status: ({ verbose }) => {
-      const runtimes = { runc: { options: isConfigured ? { SystemdCgroup: true } : null } };
+      const runtimes = { runc: { options: hasSystemdCgroup ? { SystemdCgroup: true } : null } };
       const value = JSON.stringify({ containerd: { defaultRuntimeName: 'runc', runtimes } });
       const conditions = [
         { type: 'ContainerdHasNoDeprecationWarnings', status: false },
@@ -157,10 +157,10 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
     [undefined, false, '/k8s.io'],
   ] as const;
   for (const [attempt, row] of table.entries()) {
-    [cgroupDriver, isConfigured] = row;
+    [cgroupDriver, hasSystemdCgroup] = row;
     await runtime.status();
     await runtime.CreateContainer('u', { ...container, attempt });
-    t.equal(parent, row[2], `driver ${cgroupDriver}, SystemdCgroup ${isConfigured}`);
+    t.equal(parent, row[2], `driver ${cgroupDriver}, SystemdCgroup ${hasSystemdCgroup}`);
   }
 });
 
@@ -193,7 +193,7 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
   const createContainer = (image: string, securityContext: object) => {
     const containerSpec = { name: 'c', image, securityContext };
     const spec = { containers: [containerSpec] };
-    const linux = linuxContainer(
+    const linux = toLinuxContainerConfig(
       { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec },
       containerSpec,
     );
@@ -214,11 +214,11 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
 t.test('newer fields are only sent to a runtime that knows them', async (t) => {
   const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const sent: unknown[] = [];
-  let isNew = false;
+  let supportsNewFields = false;
   const stopServer = await serveCri(`${socketDirectory}/s`, {
     status: () => ({
-      runtimeHandlers: isNew ? [{ name: '', features: { recursiveReadOnlyMounts: true } }] : [],
-      features: { supplementalGroupsPolicy: isNew },
+      runtimeHandlers: supportsNewFields ? [{ name: '', features: { recursiveReadOnlyMounts: true } }] : [],
+      features: { supplementalGroupsPolicy: supportsNewFields },
     }),
     createContainer: ({ config }) => {
       sent.push({ ...config?.linux?.securityContext, mount: config?.mounts.at(-1) });
@@ -240,14 +240,14 @@ t.test('newer fields are only sent to a runtime that knows them', async (t) => {
   const containerSpec = { name: 'c', securityContext: { procMount: 'Unmasked' } };
   const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'localhost/web' };
   const spec = { containers: [containerSpec], securityContext: { supplementalGroupsPolicy: 'Strict' } };
-  const linux = linuxContainer(
+  const linux = toLinuxContainerConfig(
     { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', annotations }, spec },
     containerSpec,
   );
   const mounts = [{ containerPath: '/v', hostPath: '/v', readonly: true, recursiveReadOnly: true }];
   await t.rejects(runtime.CreateContainer('u', { ...container, linux }), /Strict is not supported/);
   await t.rejects(runtime.CreateContainer('u', { ...container, mounts }), /recursiveReadOnly/);
-  isNew = true;
+  supportsNewFields = true;
   await runtime.CreateContainer('u', { ...container, linux, mounts });
   t.match(sent, [
     {
@@ -266,7 +266,7 @@ t.test('names of sysctls are sent with dots', async (t) => {
     'net.ipv4.conf.eth0/8.rp_filter',
   ];
   const spec = { containers: [], securityContext: { sysctls: sysctlNames.map((name) => ({ name, value: '1' })) } };
-  const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
+  const linux = toLinuxSandboxConfig({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
   const sent = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
   t.strictSame(
     sent?.map(({ key }) => key),
@@ -345,10 +345,10 @@ t.test('a node whose runtime was removed can be ended, with a message', async (t
 t.test('a pod that the runtime cannot measure does not hide the traffic of the others', async (t) => {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const socket = `${directory}/socket`;
-  let measurable = pod.uid;
+  let uidWithStats = pod.uid;
   const stopServer = await serveCri(socket, {
     listPodSandboxStats: ({ filter }) => {
-      if (!filter?.labelSelector.some(({ value }) => value === measurable)) throw new Error('cgroup deleted');
+      if (!filter?.labelSelector.some(({ value }) => value === uidWithStats)) throw new Error('cgroup deleted');
       const network = { defaultInterface: { name: 'eth0', txBytes: { value: 7 } } };
       return { stats: [{ attributes: { id: 'remote' }, linux: { network } }] };
     },
@@ -361,6 +361,6 @@ t.test('a pod that the runtime cannot measure does not hide the traffic of the o
   });
   await runtime.RunPodSandbox(pod);
   t.match(await runtime.ListPodSandboxStats(), [{ podSandboxId: 'u', interfaces: [{ sent: { bytes: 7 } }] }]);
-  measurable = 'none';
+  uidWithStats = 'none';
   await t.rejects(runtime.ListPodSandboxStats(), /cgroup deleted/);
 });

@@ -12,7 +12,7 @@ import {
   eventually,
   freshDirectory,
   log,
-  main,
+  mainContainerStatus,
   PodApi,
   shellPod,
   startKubeletOn,
@@ -20,16 +20,16 @@ import {
 } from '../cluster.js';
 
 const machine = { ...readMachine(), kernelVersion: '5.12.0' };
-const octet = 1 + world.random.int(250);
+const subnetOctet = 1 + world.random.int(250);
 
 /**
  * Returns a function that opens a node's runtime as the kubelet does, and records its RuntimeClass handlers
  * in `handlers` and `recursiveHandlers`.
  */
 const runtimeOpener = (runtime: RuntimeName) => async (directory: string) => {
-  const network = runtime === 'process' ? '127.94' : '10.94';
+  const ipPrefix = runtime === 'process' ? '127.94' : '10.94';
   const nodeDirectories = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
-  const opened = await openRuntime({
+  const openedRuntime = await openRuntime({
     world,
     log,
     machine,
@@ -37,14 +37,14 @@ const runtimeOpener = (runtime: RuntimeName) => async (directory: string) => {
     ...nodeDirectories,
     network: 'loopback',
     serviceCidr: '',
-    podCidr: `${network}.${octet}.0/24`,
-    nodeIp: `${network}.${octet}.1`,
+    podCidr: `${ipPrefix}.${subnetOctet}.0/24`,
+    nodeIp: `${ipPrefix}.${subnetOctet}.1`,
   });
-  handlers = opened.handlers.map(({ name = '' }) => name);
-  recursiveHandlers = opened.handlers.flatMap(({ name = '', features }) =>
+  handlers = openedRuntime.handlers.map(({ name = '' }) => name);
+  recursiveHandlers = openedRuntime.handlers.flatMap(({ name = '', features }) =>
     features?.recursiveReadOnlyMounts ? [name] : [],
   );
-  return opened.runtime;
+  return openedRuntime.runtime;
 };
 let handlers: readonly string[] = [];
 /** The handlers that support recursive read-only mounts. */
@@ -65,7 +65,7 @@ function createApiWithClasses(...classNames: readonly string[]): PodApi {
 
 const eventsOf = (api: PodApi, pod: string) =>
   api.events.flatMap(({ name, reason, message }) => (name === pod ? [`${reason}: ${message}`] : []));
-const isRunning = (api: PodApi, name: string) => () => main(api.pod(name))?.state?.running !== undefined;
+const isRunning = (api: PodApi, name: string) => () => mainContainerStatus(api.pod(name))?.state?.running !== undefined;
 
 t.test(
   'a pod whose RuntimeClass has an unknown handler waits, with the same Event as in Kubernetes',
@@ -84,7 +84,7 @@ t.test(
     await eventually('an event', () => eventsOf(api, 'kata').includes(`${eventPrefix}${unknown}`));
     const missingClassError = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
     await eventually('an event', () => eventsOf(api, 'gone').includes(`${eventPrefix}${missingClassError}`));
-    t.equal(main(api.pod('kata'))?.state?.running, undefined);
+    t.equal(mainContainerStatus(api.pod('kata'))?.state?.running, undefined);
   },
 );
 
@@ -128,7 +128,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
     const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
     api.putPod(shellPod(name, `exec '${process.execPath}' -e '${server}'`, spec, container));
   }
-  for (const name of podNames) await eventually(`${name} is ready`, () => main(api.pod(name))?.ready);
+  for (const name of podNames) await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
 
   await checkPodAccess(t, kubelet.runtime);
   t.equal(new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
@@ -141,7 +141,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   const podIps = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
   t.equal(new Set(podIps).size, 4, 'a new pod reuses no IP of either runtime');
   t.strictSame(
-    podNames.map((name) => main(api.pod(name))?.restartCount),
+    podNames.map((name) => mainContainerStatus(api.pod(name))?.restartCount),
     [0, 0, 0],
     'a restarted kubelet keeps the pods of both runtimes',
   );

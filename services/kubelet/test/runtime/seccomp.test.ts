@@ -30,15 +30,15 @@ function runFilter(
       pc += instructions.getUint8(8 * pc + (isTaken ? 2 : 3));
     };
     // The opcodes below are, in order: LD, AND, JA, JEQ, JGT, JGE and RET.
-    const operation = instructions.getUint16(8 * pc, true);
-    if (operation === 0x20) accumulator = seccompData.getUint32(operand, true);
-    else if (operation === 0x54) accumulator = (accumulator & operand) >>> 0;
-    else if (operation === 0x05) pc += operand;
-    else if (operation === 0x15) jump(accumulator === operand);
-    else if (operation === 0x25) jump(accumulator > operand);
-    else if (operation === 0x35) jump(accumulator >= operand);
-    else if (operation === 0x06) return operand;
-    else assert.fail(`instruction ${pc}: ${operation}`);
+    const opcode = instructions.getUint16(8 * pc, true);
+    if (opcode === 0x20) accumulator = seccompData.getUint32(operand, true);
+    else if (opcode === 0x54) accumulator = (accumulator & operand) >>> 0;
+    else if (opcode === 0x05) pc += operand;
+    else if (opcode === 0x15) jump(accumulator === operand);
+    else if (opcode === 0x25) jump(accumulator > operand);
+    else if (opcode === 0x35) jump(accumulator >= operand);
+    else if (opcode === 0x06) return operand;
+    else assert.fail(`instruction ${pc}: ${opcode}`);
   }
 }
 
@@ -78,7 +78,7 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     SCMP_CMP_GE: (value) => value >= largeValue,
     SCMP_CMP_MASKED_EQ: (value) => (value & largeValue) === 4n,
   };
-  for (const [op, isTrue] of Object.entries(predicates)) {
+  for (const [op, predicate] of Object.entries(predicates)) {
     const conditionUnderTest = { index: 1, op, value: Number(largeValue), valueTwo: 4 };
     const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, conditionUnderTest];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];
@@ -86,7 +86,7 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     for (const value of [0n, 4n, 5n, 6n, 2n ** 32n, largeValue - 1n, largeValue, largeValue + 1n, 2n ** 34n, 2n ** 34n + 5n]) {
       assert.equal(
         runFilter(program, 'read', [7n, value]),
-        isTrue(value) ? allowAction : 0x80000000,
+        predicate(value) ? allowAction : 0x80000000,
         `${value} ${op}`,
       );
       assert.equal(runFilter(program, 'read', [8n, value]), 0x80000000);
@@ -102,8 +102,8 @@ t.test('an invalid profile is refused with its name and the reason', async () =>
     ['{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[null]}', /needs names and an action/],
   ] as const)
     assert.throws(() => parseProfile('a.json', Buffer.from(text)), expectedError);
-  const notify = parseProfile('a.json', Buffer.from('\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}', 'utf16le'));
-  assert.throws(() => compileProfile(notify, syscallTables), {
+  const notifyProfile = parseProfile('a.json', Buffer.from('\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}', 'utf16le'));
+  assert.throws(() => compileProfile(notifyProfile, syscallTables), {
     name: 'UnsupportedFeatureError',
     message: /SCMP_ACT_NOTIFY/,
   });

@@ -9,7 +9,7 @@ export interface DomainQuery {
   readonly key: string;
   readonly topologyKey: string;
   /** Whether the node is included in the counts. */
-  includes(node: NodeInfo): boolean;
+  includesNode(node: NodeInfo): boolean;
   /** The number of matching pods on the node. */
   countPods(node: NodeInfo): number;
 }
@@ -41,7 +41,7 @@ export class DomainCounts {
   take(name: string, node: NodeInfo | undefined): void {
     const previousCount = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
-    const isCounted = node !== undefined && value !== undefined && this.#query.includes(node);
+    const isCounted = node !== undefined && value !== undefined && this.#query.includesNode(node);
     const totalPods = isCounted ? this.#query.countPods(node) : 0;
     if (isCounted && previousCount?.value === value && previousCount.totalPods === totalPods) return;
     this.#minima = undefined;
@@ -55,7 +55,7 @@ export class DomainCounts {
   }
 
   /** The number of matching pods in the domain. */
-  in(value: string): number {
+  podsIn(value: string): number {
     return this.#domains.get(value)?.totalPods ?? 0;
   }
 
@@ -79,7 +79,7 @@ export class DomainCounts {
    * Returns the lowest pod count of any domain. If arguments are given, `pods` is used in place of the actual
    * count of the domain `value`. Returns 0 if there are no domains.
    */
-  lowest(value?: string, pods?: number): number {
+  minPods(value?: string, pods?: number): number {
     this.#minima ??= this.#findMinima();
     const { value: lowestDomain, lowest, secondLowest } = this.#minima;
     if (value === undefined || pods === undefined || !this.#domains.has(value)) return lowest;

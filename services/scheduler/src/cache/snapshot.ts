@@ -27,7 +27,7 @@ export class Snapshot {
   readonly #nodesByName = new Map<string, NodeInfo>();
   readonly #indexByName = new Map<string, number>();
   readonly #countsByQuery = new Map<string, CachedCounts>();
-  readonly #imageNodes = new Map<string, number>();
+  readonly #nodeCountByImage = new Map<string, number>();
   #nodes: NodeInfo[] = [];
   /** The names of changed nodes, oldest first. The first entry has the position `#changeLogStart`. */
   #changeLog: string[] = [];
@@ -44,8 +44,8 @@ export class Snapshot {
   }
 
   /** The number of nodes that have the image. */
-  imageNodes(name: string): number {
-    return this.#imageNodes.get(name) ?? 0;
+  countNodesWithImage(name: string): number {
+    return this.#nodeCountByImage.get(name) ?? 0;
   }
 
   /** Applies the changes of the cache. Returns the number of copied nodes. */
@@ -99,13 +99,13 @@ export class Snapshot {
   }
 
   #countImages(oldNode: NodeInfo | undefined, newNode: NodeInfo | undefined): void {
-    if (oldNode?.images === newNode?.images) return;
-    for (const name of oldNode?.images.keys() ?? []) {
-      const nodes = this.imageNodes(name) - 1;
-      if (nodes > 0) this.#imageNodes.set(name, nodes);
-      else this.#imageNodes.delete(name);
+    if (oldNode?.imageSizes === newNode?.imageSizes) return;
+    for (const name of oldNode?.imageSizes.keys() ?? []) {
+      const nodes = this.countNodesWithImage(name) - 1;
+      if (nodes > 0) this.#nodeCountByImage.set(name, nodes);
+      else this.#nodeCountByImage.delete(name);
     }
-    for (const name of newNode?.images.keys() ?? []) this.#imageNodes.set(name, this.imageNodes(name) + 1);
+    for (const name of newNode?.imageSizes.keys() ?? []) this.#nodeCountByImage.set(name, this.countNodesWithImage(name) + 1);
   }
 
   /** Orders the nodes by taking one of each zone in turn. */
@@ -118,10 +118,10 @@ export class Snapshot {
       else zoneNodes.push(node);
     }
     const zoneLists = [...zones.values()];
-    const longest = Math.max(0, ...zoneLists.map((zoneNodes) => zoneNodes.length));
+    const largestZoneSize = Math.max(0, ...zoneLists.map((zoneNodes) => zoneNodes.length));
     this.#nodes = [];
     this.#indexByName.clear();
-    for (let index = 0; index < longest; index += 1) {
+    for (let index = 0; index < largestZoneSize; index += 1) {
       for (const zoneNodes of zoneLists) {
         const node = zoneNodes[index];
         if (node === undefined) continue;

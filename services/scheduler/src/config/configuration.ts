@@ -150,12 +150,12 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
     if (point === 'score')
       for (const { name, weight } of enabled) if (weight !== undefined) weights.set(name, weight);
     const explicitNames = enabled.map(({ name }) => name);
-    const inherited = disabled.includes('*')
+    const inheritedNames = disabled.includes('*')
       ? []
       : multiPointNames.filter((name) => !disabled.includes(name));
     // Plugins that are both inherited from multiPoint and enabled explicitly run first.
-    const overriding = explicitNames.filter((name) => inherited.includes(name));
-    const orderedNames = new Set([...overriding, ...inherited, ...explicitNames]);
+    const overridingNames = explicitNames.filter((name) => inheritedNames.includes(name));
+    const orderedNames = new Set([...overridingNames, ...inheritedNames, ...explicitNames]);
     const pointPlugins: Plugin[] = [];
     for (const name of orderedNames) {
       const plugin = instances.get(name);

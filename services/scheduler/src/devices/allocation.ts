@@ -15,7 +15,7 @@ import type { DeviceChoice } from './search.js';
 export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceChoice[]): AllocationResult {
   const choices = podChoices.filter(({ alternative }) => alternative.claim === claim);
   const results = choices.map(
-    ({ alternative: { name, adminAccess, tolerations }, offered: { slice, device } }) => ({
+    ({ alternative: { name, adminAccess, tolerations }, offeredDevice: { slice, device } }) => ({
       request: name,
       driver: slice.driver,
       pool: slice.pool.name,
@@ -42,7 +42,7 @@ export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceCh
 
 /** Returns a selector for the nodes that can access all chosen devices, or undefined if every node can. */
 function nodeSelectorFor(choices: readonly DeviceChoice[]): NodeSelector | undefined {
-  const slices = choices.map(({ offered }) => offered.slice);
+  const slices = choices.map(({ offeredDevice }) => offeredDevice.slice);
   const nodeName = slices.find((slice) => slice.nodeName)?.nodeName;
   if (nodeName !== undefined)
     return {

@@ -51,8 +51,8 @@ export class AssumedAllocations {
 
   #dropObserved(): void {
     for (const [uid, { claimKey, version }] of this.#byUid) {
-      const observed = this.#claims.get(claimKey)?.metadata;
-      if (observed?.uid !== uid || Number(observed?.resourceVersion) >= version) this.#byUid.delete(uid);
+      const observedMetadata = this.#claims.get(claimKey)?.metadata;
+      if (observedMetadata?.uid !== uid || Number(observedMetadata?.resourceVersion) >= version) this.#byUid.delete(uid);
     }
   }
 }

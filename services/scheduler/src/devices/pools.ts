@@ -44,7 +44,7 @@ export function poolFinder(
     const accessibleSlices = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
     const usable = [...(slicesByNode.get(node.metadata.name) ?? []), ...accessibleSlices.map(({ slice }) => slice)];
     const slicesByPool = groupBy(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
-    return [...slicesByPool].map(([id, members]) => poolOf(id, members, rules));
+    return [...slicesByPool].map(([id, poolSlices]) => poolOf(id, poolSlices, rules));
   };
 }
 
@@ -60,8 +60,8 @@ function groupBy(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice)
 
 function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): Pool {
   const generationOf = ({ spec }: ResourceSlice) => Number(spec.pool.generation ?? 0);
-  const latest = Math.max(...slices.map(generationOf));
-  const currentSlices = slices.filter((slice) => generationOf(slice) === latest).map(({ spec }) => spec);
+  const latestGeneration = Math.max(...slices.map(generationOf));
+  const currentSlices = slices.filter((slice) => generationOf(slice) === latestGeneration).map(({ spec }) => spec);
   const devices = currentSlices.flatMap((slice) =>
     (slice.devices ?? []).map((device) => {
       const deviceIdentity = { driver: slice.driver, pool: slice.pool.name, device: device.name };

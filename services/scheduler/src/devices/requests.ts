@@ -100,11 +100,11 @@ export function appliesTo(
 /** Whether the selectors of the class and of the request accept the device. Throws AllocationError. */
 export function matchesDevice(
   { claim, deviceClass, selectors }: Alternative,
-  offered: OfferedDevice,
+  offeredDevice: OfferedDevice,
 ): boolean {
   return (
-    allSelectorsMatch(deviceClass.spec?.selectors ?? [], offered, `class ${deviceClass.metadata.name}`) &&
-    allSelectorsMatch(selectors, offered, `claim ${keyOf(claim)}`)
+    allSelectorsMatch(deviceClass.spec?.selectors ?? [], offeredDevice, `class ${deviceClass.metadata.name}`) &&
+    allSelectorsMatch(selectors, offeredDevice, `claim ${keyOf(claim)}`)
   );
 }
 
@@ -117,12 +117,12 @@ export function toleratesDevice({ tolerations = [] }: Alternative, { taints }: O
 
 function allSelectorsMatch(
   selectors: readonly DeviceSelector[],
-  offered: OfferedDevice,
+  offeredDevice: OfferedDevice,
   sourceName: string,
 ): boolean {
   return selectors.every((selector, index) => {
     try {
-      return selectorMatches(selector, offered);
+      return selectorMatches(selector, offeredDevice);
     } catch (error) {
       if (
         !(error instanceof CompileError || error instanceof EvaluationError || error instanceof BudgetError)

@@ -19,7 +19,7 @@ const podDevicesMax = 512;
 
 export interface DeviceChoice {
   readonly alternative: Alternative;
-  readonly offered: OfferedDevice;
+  readonly offeredDevice: OfferedDevice;
 }
 
 /**
@@ -28,15 +28,15 @@ export interface DeviceChoice {
 export class DeviceSearch {
   readonly #requests: readonly RequestAlternatives[];
   readonly #pools: readonly Pool[];
-  readonly #inUse: ReadonlySet<string>;
+  readonly #usedDeviceIds: ReadonlySet<string>;
   readonly #candidateCache = new Map<Alternative, readonly OfferedDevice[]>();
   readonly #choices: DeviceChoice[] = [];
   #stepsLeft = stepsMax;
 
-  constructor(requests: readonly RequestAlternatives[], pools: readonly Pool[], inUse: ReadonlySet<string>) {
+  constructor(requests: readonly RequestAlternatives[], pools: readonly Pool[], usedDeviceIds: ReadonlySet<string>) {
     this.#requests = requests;
     this.#pools = pools;
-    this.#inUse = inUse;
+    this.#usedDeviceIds = usedDeviceIds;
   }
 
   /**
@@ -54,8 +54,8 @@ export class DeviceSearch {
     for (const request of this.#requests) {
       if (request[0] === undefined) continue;
       const key = keyOf(request[0].claim);
-      const least = Math.min(...request.map((alternative) => this.#requiredCountOf(alternative)));
-      sizes.set(key, (sizes.get(key) ?? 0) + least);
+      const minCount = Math.min(...request.map((alternative) => this.#requiredCountOf(alternative)));
+      sizes.set(key, (sizes.get(key) ?? 0) + minCount);
     }
     for (const [key, size] of sizes)
       if (size > claimDevicesMax)
@@ -85,31 +85,31 @@ export class DeviceSearch {
     const candidates = this.#candidatesOf(alternative);
     for (let index = from; index + count <= candidates.length && this.#stepsLeft > 0; index += 1) {
       this.#stepsLeft -= 1;
-      const offered = candidates[index];
-      if (offered === undefined || !this.#canChoose({ alternative, offered })) continue;
-      this.#choices.push({ alternative, offered });
+      const offeredDevice = candidates[index];
+      if (offeredDevice === undefined || !this.#canChoose({ alternative, offeredDevice })) continue;
+      this.#choices.push({ alternative, offeredDevice });
       if (this.#chooseDevices(alternative, { count: count - 1, from: index + 1 }, fulfilRest)) return true;
       this.#choices.pop();
     }
     return false;
   }
 
-  #canChoose({ alternative, offered }: DeviceChoice): boolean {
+  #canChoose({ alternative, offeredDevice }: DeviceChoice): boolean {
     const siblings = this.#choicesOfClaim(alternative);
     const competingChoices = alternative.adminAccess ? siblings : this.#choices;
-    if (!this.#isAvailable(alternative, offered) || competingChoices.some((choice) => choice.offered === offered))
+    if (!this.#isAvailable(alternative, offeredDevice) || competingChoices.some((choice) => choice.offeredDevice === offeredDevice))
       return false;
     return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
       const { matchAttribute } = constraint;
       if (matchAttribute === undefined || !appliesTo(constraint, alternative)) return true;
-      const referenceDevice = siblings.find((choice) => appliesTo(constraint, choice.alternative))?.offered ?? offered;
-      const value = attributeOf(offered, matchAttribute);
+      const referenceDevice = siblings.find((choice) => appliesTo(constraint, choice.alternative))?.offeredDevice ?? offeredDevice;
+      const value = attributeOf(offeredDevice, matchAttribute);
       return value !== undefined && deepEqual(value, attributeOf(referenceDevice, matchAttribute));
     });
   }
 
   #isAvailable(alternative: Alternative, offered: OfferedDevice): boolean {
-    return (alternative.adminAccess || !this.#inUse.has(offered.id)) && toleratesDevice(alternative, offered);
+    return (alternative.adminAccess || !this.#usedDeviceIds.has(offered.id)) && toleratesDevice(alternative, offered);
   }
 
   #choicesOfClaim({ claim }: Alternative): DeviceChoice[] {

@@ -39,13 +39,13 @@ function parseCached(cache: Map<string, number>, text: string, unitNanos: bigint
 }
 
 const unitsOf = (text: string): number => parseCached(parsedUnits, text, 1_000_000_000n);
-const millisOf = (text: string): number => parseCached(parsedMillis, text, 1_000_000n);
+const parseMillis = (text: string): number => parseCached(parsedMillis, text, 1_000_000n);
 
 type Quantities = Readonly<Record<string, string>> | undefined;
 type ResourceTotals = Map<string, number>;
 
 function quantityOf(name: string, text: string): number {
-  return name === 'cpu' ? millisOf(text) : unitsOf(text);
+  return name === 'cpu' ? parseMillis(text) : unitsOf(text);
 }
 
 function addQuantities(sum: ResourceTotals, quantities: Quantities): void {
@@ -73,7 +73,7 @@ function toAmounts(sum: ReadonlyMap<string, number>): Amounts {
 }
 
 /** Whether the pod has an infeasible in-place resize. Such a pod keeps its allocated resources (KEP-1287). */
-function isInfeasible({ status }: Pod): boolean {
+function isResizeInfeasible({ status }: Pod): boolean {
   return (status?.conditions ?? []).some(
     ({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible',
   );
@@ -87,7 +87,7 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
   const sum: ResourceTotals = new Map();
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   const status = statuses.find(({ name }) => name === container.name);
-  if (status?.allocatedResources === undefined || !isInfeasible(pod)) addQuantities(sum, container.resources?.requests);
+  if (status?.allocatedResources === undefined || !isResizeInfeasible(pod)) addQuantities(sum, container.resources?.requests);
   for (const statusRequests of [status?.allocatedResources, status?.resources?.requests]) {
     const statusTotals: ResourceTotals = new Map();
     addQuantities(statusTotals, statusRequests);
@@ -109,28 +109,28 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
   const { spec } = pod;
   const podLevel = spec?.resources?.requests;
   const total: ResourceTotals = new Map();
-  const merge = (target: ResourceTotals, other: ReadonlyMap<string, number>) => {
+  const addTotals = (target: ResourceTotals, other: ReadonlyMap<string, number>) => {
     for (const [name, value] of other) target.set(name, (target.get(name) ?? 0) + value);
   };
   for (const container of spec?.containers ?? [])
-    merge(total, containerRequests(pod, container, options.withDefaults && podLevel === undefined));
+    addTotals(total, containerRequests(pod, container, options.withDefaults && podLevel === undefined));
   const sidecars: ResourceTotals = new Map();
   const peak: ResourceTotals = new Map();
   for (const container of spec?.initContainers ?? []) {
     const initRequests = containerRequests(pod, container, options.withDefaults && podLevel === undefined);
     if (container.restartPolicy === 'Always') {
-      merge(total, initRequests);
-      merge(sidecars, initRequests);
+      addTotals(total, initRequests);
+      addTotals(sidecars, initRequests);
       raiseToMax(peak, sidecars);
     } else {
-      merge(initRequests, sidecars);
+      addTotals(initRequests, sidecars);
       raiseToMax(peak, initRequests);
     }
   }
   raiseToMax(total, peak);
   for (const name in podLevel) {
     const currentQuantity = pod.status?.resources?.requests?.[name];
-    const desiredQuantity = currentQuantity !== undefined && isInfeasible(pod) ? currentQuantity : podLevel[name];
+    const desiredQuantity = currentQuantity !== undefined && isResizeInfeasible(pod) ? currentQuantity : podLevel[name];
     total.set(name, Math.max(quantityOf(name, desiredQuantity ?? '0'), quantityOf(name, currentQuantity ?? '0')));
   }
   addQuantities(total, spec?.overhead);

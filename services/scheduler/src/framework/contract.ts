@@ -205,7 +205,7 @@ export interface SchedulerActions {
 
 export interface Nominations {
   /** Returns the pods that are nominated to the node. */
-  on(nodeName: string): readonly PodInfo[];
+  podsOn(nodeName: string): readonly PodInfo[];
   /** Returns the node to which the pod is nominated, by the pod's key. */
   nodeOf(key: string): string | undefined;
   readonly size: number;

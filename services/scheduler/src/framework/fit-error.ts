@@ -1,7 +1,7 @@
 import { countStatuses, type RejectedNode, type Status } from './status.js';
 
 /** The maximum length of messages in Events and conditions (truncateMessage of kube-scheduler). */
-const messageMax = 1_024;
+const messageLengthMax = 1_024;
 const ellipsis = ' ...';
 
 /** Why no node fits a pod. This is the input for the message of the FailedScheduling Event. */
@@ -33,7 +33,7 @@ export function formatFitError(diagnosis: Diagnosis): string {
 }
 
 export function truncateMessage(message: string): string {
-  return message.length <= messageMax
+  return message.length <= messageLengthMax
     ? message
-    : `${message.slice(0, messageMax - ellipsis.length)}${ellipsis}`;
+    : `${message.slice(0, messageLengthMax - ellipsis.length)}${ellipsis}`;
 }

@@ -40,7 +40,7 @@ export class NodeInfo {
   podsWithAffinity = 0;
   hostPorts: HostPort[] = [];
   /** The size in bytes of each image on the node, keyed by every name of the image. */
-  images: ReadonlyMap<string, number>;
+  imageSizes: ReadonlyMap<string, number>;
   /** The number of the node's pods that use each PVC. */
   podCountByClaim: Map<string, number> | undefined;
   /**
@@ -60,12 +60,12 @@ export class NodeInfo {
       const { amounts, podsMax } = nodeAmounts(node);
       this.allocatable = amounts;
       this.podsMax = podsMax;
-      this.images = imagesOf(node);
+      this.imageSizes = imageSizesOf(node);
       this.#readSpec();
     } else {
       this.allocatable = original.allocatable;
       this.podsMax = original.podsMax;
-      this.images = original.images;
+      this.imageSizes = original.imageSizes;
       this.unschedulable = original.unschedulable;
       this.hardTaints = original.hardTaints;
       this.softTaints = original.softTaints;
@@ -77,7 +77,7 @@ export class NodeInfo {
   setNode(node: Node): void {
     const { amounts, podsMax } = nodeAmounts(node);
     const hasSameImages = JSON.stringify(node.status?.images) === JSON.stringify(this.node.status?.images);
-    if (!hasSameImages) this.images = imagesOf(node);
+    if (!hasSameImages) this.imageSizes = imageSizesOf(node);
     this.node = node;
     this.labels = node.metadata.labels;
     this.allocatable = amounts;
@@ -157,7 +157,7 @@ export class NodeInfo {
 
 const noImages: ReadonlyMap<string, number> = new Map();
 
-function imagesOf(node: Node): ReadonlyMap<string, number> {
+function imageSizesOf(node: Node): ReadonlyMap<string, number> {
   const { images = [] } = node.status ?? {};
   if (images.length === 0) return noImages;
   return new Map(

@@ -36,12 +36,12 @@ export interface PodInfo {
   readonly startedMs: number;
 }
 
-const none: readonly never[] = [];
+const emptyList: readonly never[] = [];
 const noAffinities: PodAffinities = {
-  required: none,
-  requiredAnti: none,
-  preferred: none,
-  preferredAnti: none,
+  required: emptyList,
+  requiredAnti: emptyList,
+  preferred: emptyList,
+  preferredAnti: emptyList,
 };
 
 function affinitiesOf(pod: Pod): PodAffinities {

@@ -82,9 +82,9 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
     const { reasons, plugin } = search.pluginError;
     return { kind: 'error', message: `running "${plugin}" filter plugin: ${reasons.join(', ')}`, plugin };
   }
-  const [only] = feasibleNodes;
-  if (only === undefined) return unschedulableDecision(context, search);
-  if (feasibleNodes.length === 1) return { kind: 'fits', node: only, feasibleNodes, refused, scored: undefined };
+  const [firstFeasible] = feasibleNodes;
+  if (firstFeasible === undefined) return unschedulableDecision(context, search);
+  if (feasibleNodes.length === 1) return { kind: 'fits', node: firstFeasible, feasibleNodes, refused, scored: undefined };
   const scored = scoreNodes(profile, pod, feasibleNodes, snapshot);
   return {
     kind: 'fits',
@@ -176,13 +176,13 @@ class NodeSearch {
   run(): readonly NodeInfo[] {
     this.#preFilter();
     if (this.preFilterRejection !== undefined || this.pluginError !== undefined) return [];
-    const nominated = this.#tryNominatedNode();
-    return nominated === undefined ? this.#findFeasibleNodes() : [nominated];
+    const nominatedNode = this.#tryNominatedNode();
+    return nominatedNode === undefined ? this.#findFeasibleNodes() : [nominatedNode];
   }
 
   #preFilter(): void {
     const { profile, snapshot } = this.#context;
-    const limiting: string[] = [];
+    const limitingPlugins: string[] = [];
     for (const plugin of profile.plugins.preFilter) {
       const result = plugin.preFilter?.(this.#pod, snapshot);
       if (result === undefined) continue;
@@ -194,16 +194,16 @@ class NodeSearch {
       if (result.filter !== undefined && profile.plugins.filter.includes(plugin))
         this.#filters.push({ plugin, filter: result.filter });
       if (result.nodes === undefined) continue;
-      limiting.push(plugin.name);
+      limitingPlugins.push(plugin.name);
       const { nodes } = result;
       this.#allowedNodes =
         this.#allowedNodes === undefined
           ? nodes
           : new Set([...this.#allowedNodes].filter((name) => nodes.has(name)));
     }
-    const [firstPlugin] = limiting;
+    const [firstPlugin] = limitingPlugins;
     if (firstPlugin !== undefined)
-      this.exclusionStatus = unresolvable(firstPlugin, `node(s) didn't satisfy plugin(s) [${limiting.sort().join(' ')}]`);
+      this.exclusionStatus = unresolvable(firstPlugin, `node(s) didn't satisfy plugin(s) [${limitingPlugins.sort().join(' ')}]`);
   }
 
   /**
@@ -219,11 +219,11 @@ class NodeSearch {
 
   #findFeasibleNodes(): NodeInfo[] {
     const { snapshot, profile, start } = this.#context;
-    const only = this.#allowedNodes;
+    const allowedNodes = this.#allowedNodes;
     const nodes =
-      only === undefined
+      allowedNodes === undefined
         ? snapshot.nodes
-        : [...only].flatMap((name) => {
+        : [...allowedNodes].flatMap((name) => {
             const node = snapshot.node(name);
             return node === undefined ? [] : [node];
           });
@@ -245,7 +245,7 @@ class NodeSearch {
         return [];
       } else this.rejectedNodes.push({ node: node.name, status });
     }
-    if (only === undefined && nodes.length > 0) start.index = (startIndex + checkedCount) % nodes.length;
+    if (allowedNodes === undefined && nodes.length > 0) start.index = (startIndex + checkedCount) % nodes.length;
     return feasible;
   }
 
@@ -256,9 +256,9 @@ class NodeSearch {
   filter(node: NodeInfo): Status | undefined {
     const { nominations } = this.#context;
     if (nominations.size === 0) return this.#runFilters(node);
-    const nominated = nominations.on(node.name);
-    if (nominated.length === 0) return this.#runFilters(node);
-    const competingPods = nominated.filter(
+    const nominatedPods = nominations.podsOn(node.name);
+    if (nominatedPods.length === 0) return this.#runFilters(node);
+    const competingPods = nominatedPods.filter(
       (other) => other.key !== this.#pod.key && other.priority >= this.#pod.priority,
     );
     if (competingPods.length === 0) return this.#runFilters(node);

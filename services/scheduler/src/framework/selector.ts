@@ -25,13 +25,13 @@ export function compileSelector(selector: SelectorLike | undefined | null): Sele
 }
 
 export function selectorOf(requirements: readonly Requirement[]): Selector {
-  const [only] = requirements;
+  const [firstRequirement] = requirements;
   const text = requirements.map(requirementText).sort().join(' & ');
   const isEmpty = requirements.length === 0;
   // Fast path for the most common selector, a single `key=value` label.
-  if (only !== undefined && requirements.length === 1 && only.operator === 'In' && only.values.length === 1) {
-    const { key } = only;
-    const [value] = only.values;
+  if (firstRequirement !== undefined && requirements.length === 1 && firstRequirement.operator === 'In' && firstRequirement.values.length === 1) {
+    const { key } = firstRequirement;
+    const [value] = firstRequirement.values;
     return { text, isEmpty, matches: (labels) => labels !== undefined && labels[key] === value };
   }
   return { text, isEmpty, matches: (labels) => matchesAll(requirements, labels) };

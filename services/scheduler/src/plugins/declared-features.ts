@@ -1,12 +1,12 @@
-import { mayRestartAll, restartAllFeature } from '@kubelab/api';
+import { hasRestartAllRule, restartAllFeature } from '@kubelab/api';
 import type { NodeFilter, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
 
 const pluginName = 'NodeDeclaredFeatures';
-const missingFeature = unresolvable(pluginName, "node(s) didn't match Pod's required features");
+const missingFeatureStatus = unresolvable(pluginName, "node(s) didn't match Pod's required features");
 const filter: NodeFilter = {
   filter: ({ node }) =>
-    node.status?.declaredFeatures?.includes(restartAllFeature) ? undefined : missingFeature,
+    node.status?.declaredFeatures?.includes(restartAllFeature) ? undefined : missingFeatureStatus,
 };
 
 /**
@@ -16,7 +16,7 @@ const filter: NodeFilter = {
 export function declaredFeatures(): Plugin {
   return {
     name: pluginName,
-    preFilter: ({ pod }) => (mayRestartAll(pod) ? { filter } : undefined),
+    preFilter: ({ pod }) => (hasRestartAllRule(pod) ? { filter } : undefined),
     hints: [{ on: ['Node/Add', 'Node/UpdateDeclaredFeatures'] }],
   };
 }

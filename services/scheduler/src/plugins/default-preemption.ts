@@ -17,8 +17,8 @@ import {
 const name = 'DefaultPreemption';
 /** The maximum number of concurrent pod deletions in one preemption. */
 const concurrentDeletionsMax = 16;
-const noVictims = unresolvable(name, 'No preemption victims found for incoming pod');
-const notHelpful = unresolvable(name, 'Preemption is not helpful for scheduling');
+const noVictimsStatus = unresolvable(name, 'No preemption victims found for incoming pod');
+const notHelpfulStatus = unresolvable(name, 'Preemption is not helpful for scheduling');
 const preemptionInProgress = unresolvable(name, 'waiting for the preemption for this pod to be finished');
 
 export interface PreemptionArgs {
@@ -39,16 +39,16 @@ export interface PreemptionArgs {
  */
 export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin {
   /**
-   * Ongoing preemptions, by the preemptor's key. `isDue` is set if the queue tried to requeue the preemptor
+   * Ongoing preemptions, by the preemptor's key. `retryRequested` is set if the queue tried to requeue the preemptor
    * while its victims were being deleted.
    */
-  const activePreemptions = new Map<string, { isDue: boolean }>();
+  const activePreemptions = new Map<string, { retryRequested: boolean }>();
   return {
     name,
     preEnqueue: ({ key }) => {
       const preemption = activePreemptions.get(key);
       if (preemption === undefined) return undefined;
-      preemption.isDue = true;
+      preemption.retryRequested = true;
       return preemptionInProgress;
     },
     postFilter: (failedCycle) => {
@@ -58,12 +58,12 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       const bestCandidate = pickCandidate(candidates);
       if (bestCandidate === undefined) return noCandidateResult(failedCycle, refusals);
       const { pod } = failedCycle;
-      const preemption = { isDue: false };
+      const preemption = { retryRequested: false };
       activePreemptions.set(pod.key, preemption);
       void evictVictims(bestCandidate, pod, handle).then((hasSucceeded) => {
         activePreemptions.delete(pod.key);
         if (!hasSucceeded) handle.retry(pod);
-        else if (preemption.isDue) handle.activate(pod);
+        else if (preemption.retryRequested) handle.activate(pod);
       });
       return { nominatedNode: bestCandidate.node.name, message: '' };
     },
@@ -77,10 +77,10 @@ function ineligibilityReason(
   { nominations }: Handle,
 ): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
-  const nominated = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
-  if (nominated === '' || isUnresolvableOn(rejectedNodes, nominated)) return undefined;
+  const nominatedNodeName = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
+  if (nominatedNodeName === '' || isUnresolvableOn(rejectedNodes, nominatedNodeName)) return undefined;
   const hasTerminatingVictim = snapshot
-    .node(nominated)
+    .node(nominatedNodeName)
     ?.pods.some((other) => other.priority < pod.priority && isBeingPreempted(other));
   return hasTerminatingVictim === true
     ? 'not eligible due to a terminating pod on the nominated node.'
@@ -98,11 +98,11 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
 
 /**
  * Builds the result when preemption helps on no node, which also clears the pod's nomination. Nodes that were
- * not evaluated get the reason `notHelpful`.
+ * not evaluated get the reason `notHelpfulStatus`.
  */
 function noCandidateResult({ snapshot }: FailedCycle, rejectedNodes: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = formatFitError({ nodes, rejectedNodes, exclusionStatus: notHelpful, preFilterRejection: undefined });
+  const text = formatFitError({ nodes, rejectedNodes, exclusionStatus: notHelpfulStatus, preFilterRejection: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 
@@ -147,13 +147,13 @@ function findCandidates(
  */
 function selectVictims(
   failedCycle: FailedCycle,
-  original: NodeInfo,
+  originalNode: NodeInfo,
   budgets: readonly Budget[],
 ): Victims | Status {
   const { pod } = failedCycle;
-  const potentialVictims = original.pods.filter(({ priority }) => priority < pod.priority);
-  if (potentialVictims.length === 0) return noVictims;
-  const node = original.clone();
+  const potentialVictims = originalNode.pods.filter(({ priority }) => priority < pod.priority);
+  if (potentialVictims.length === 0) return noVictimsStatus;
+  const node = originalNode.clone();
   const removed = new Set<PodInfo>();
   const remove = (victim: PodInfo) => {
     failedCycle.removePod(victim, node);
@@ -190,7 +190,7 @@ async function evictVictims({ node, victims }: Candidate, preemptor: PodInfo, ha
   try {
     // Clear the nominations of lower-priority pods on this node, so that they are rescheduled immediately.
     const displacedPods = handle.nominations
-      .on(node.name)
+      .podsOn(node.name)
       .filter(({ priority }) => priority < preemptor.priority);
     for (const other of displacedPods) await handle.actions.clearNomination(other);
     const remainingVictims = [...victims];

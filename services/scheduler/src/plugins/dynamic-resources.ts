@@ -41,7 +41,7 @@ interface Attempt {
   /** Chooses devices on the node for the unallocated claims, or returns why the node does not fit. */
   chooseDevices(node: Node): readonly DeviceChoice[] | Status;
   /** Already allocated claims that ruled out a node, because the node cannot access their devices. */
-  readonly obstacles: Set<ResourceClaim>;
+  readonly blockingClaims: Set<ResourceClaim>;
   readonly allocations: Map<ResourceClaim, AllocationResult>;
 }
 
@@ -118,21 +118,21 @@ function beginAttempt(pod: Pod, listers: Listers, assumedAllocations: AssumedAll
   const requests = requestsOf(unallocated, listers.deviceClasses);
   if (typeof requests === 'string') return requests;
   const poolsOn = poolFinder(listers.resourceSlices.list(), listers.deviceTaintRules.list());
-  const inUse = assumedAllocations.devicesInUse();
-  const obstacles = new Set<ResourceClaim>();
+  const usedDeviceIds = assumedAllocations.devicesInUse();
+  const blockingClaims = new Set<ResourceClaim>();
   const chooseDevices = (node: Node) => {
     try {
-      const choices = new DeviceSearch(requests, poolsOn(node), inUse).run();
+      const choices = new DeviceSearch(requests, poolsOn(node), usedDeviceIds).run();
       if (typeof choices === 'string') return searchFailures[choices];
       const unreachableClaims = claims.filter((claim) => !canAccessDevices(node, claim));
-      for (const claim of unreachableClaims) obstacles.add(claim);
+      for (const claim of unreachableClaims) blockingClaims.add(claim);
       return unreachableClaims.length > 0 ? claimUnavailable : choices;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
       return errorStatus(name, error.message);
     }
   };
-  return { claims, chooseDevices, obstacles, allocations: new Map() };
+  return { claims, chooseDevices, blockingClaims, allocations: new Map() };
 }
 
 function canAccessDevices(node: Node, { status }: ResourceClaim): boolean {
@@ -151,7 +151,7 @@ function deallocateBlockingClaim(
   if (preFilterRejection !== undefined && preFilterRejection.plugin !== name)
     return { nominatedNode, message: 'not found', isFinal: true };
   if (!attempt?.claims.length) return { nominatedNode, message: 'no new claims to deallocate' };
-  const unused = [...attempt.obstacles].find(({ status }) =>
+  const unused = [...attempt.blockingClaims].find(({ status }) =>
     (status?.reservedFor ?? []).every(({ uid }) => uid === pod.uid),
   );
   if (unused === undefined) return { nominatedNode, message: 'still not schedulable' };

@@ -27,16 +27,16 @@ export function imageLocality(): Plugin {
         ...[...initContainers, ...containers].map(({ image = '' }) => image),
         ...volumes.flatMap(({ image }) => image?.reference ?? []),
       ];
-      const images = imageNames
+      const presentImages = imageNames
         .map(withTag)
-        .map((image) => ({ image, spread: snapshot.imageNodes(image) / nodeCount }))
+        .map((image) => ({ image, spread: snapshot.countNodesWithImage(image) / nodeCount }))
         .filter(({ spread }) => spread > 0);
-      if (images.length === 0) return undefined;
+      if (presentImages.length === 0) return undefined;
       const thresholdMax = thresholdMaxPerImage * imageNames.length;
       return {
         score: (node) => {
           let sum = 0;
-          for (const { image, spread } of images) sum += Math.trunc((node.images.get(image) ?? 0) * spread);
+          for (const { image, spread } of presentImages) sum += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
           const clampedBytes = Math.min(thresholdMax, Math.max(thresholdMin, sum));
           return Math.trunc((100 * (clampedBytes - thresholdMin)) / (thresholdMax - thresholdMin));
         },

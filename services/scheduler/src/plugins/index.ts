@@ -41,7 +41,7 @@ export const allPlugins: readonly {
   {
     name: 'NodeAffinity',
     weight: 2,
-    create: (pluginArgs) => nodeAffinity(args.nodeAffinityArgs(pluginArgs)),
+    create: (pluginArgs) => nodeAffinity(args.parseNodeAffinityArgs(pluginArgs)),
   },
   { name: 'NodePorts', create: nodePorts },
   {
@@ -64,7 +64,7 @@ export const allPlugins: readonly {
   {
     name: 'InterPodAffinity',
     weight: 2,
-    create: (pluginArgs, handle) => interPodAffinity(args.interPodAffinityArgs(pluginArgs), handle),
+    create: (pluginArgs, handle) => interPodAffinity(args.parseInterPodAffinityArgs(pluginArgs), handle),
   },
   { name: 'DynamicResources', create: (_pluginArgs, handle) => dynamicResources(handle) },
   { name: 'NodeDeclaredFeatures', create: declaredFeatures },

@@ -95,7 +95,7 @@ function countMatchingPods(
   return snapshot.countByDomain({
     key: `affinity|${topologyKey}|${selectorTexts.join('&')}`,
     topologyKey,
-    includes: () => true,
+    includesNode: () => true,
     countPods: ({ pods }) => {
       let count = 0;
       for (const otherPod of pods) {
@@ -117,7 +117,7 @@ function countMatchingPods(
  */
 interface TopologyCounts {
   readonly topologyKey: string;
-  in(domain: string): number;
+  podsIn(domain: string): number;
   readonly adjustments: Map<string, number>;
   /** Whether tentatively adding or removing this pod changes the counts. */
   matchesPod(otherPod: PodInfo): boolean;
@@ -145,7 +145,7 @@ class AffinityFilter implements NodeFilter {
     const matchesAffinity = (otherPod: PodInfo) => required.every((term) => termMatches(term, otherPod, labelsOf));
     this.#affinity = affinityCounts.map(({ topologyKey, counts, added: adjustments }) => ({
       topologyKey,
-      in: (domain) => counts.in(domain),
+      podsIn: (domain) => counts.podsIn(domain),
       adjustments,
       matchesPod: matchesAffinity,
     }));
@@ -161,7 +161,7 @@ class AffinityFilter implements NodeFilter {
       const matches = (otherPod: PodInfo) => termMatches(term, otherPod, labelsOf);
       return {
         topologyKey: term.topologyKey,
-        in: (domain) => counts.in(domain),
+        podsIn: (domain) => counts.podsIn(domain),
         adjustments: new Map(),
         matchesPod: matches,
       };
@@ -174,7 +174,7 @@ class AffinityFilter implements NodeFilter {
       const { topologyKey } = term;
       existingAntiAffinity.push({
         topologyKey,
-        in: (domain) => domains.get(domain) ?? 0,
+        podsIn: (domain) => domains.get(domain) ?? 0,
         adjustments: new Map(),
         matchesPod: hasTerm,
       });
@@ -228,7 +228,7 @@ class AffinityFilter implements NodeFilter {
   }
 }
 
-function podsInDomain({ in: existingPodsIn, adjustments }: TopologyCounts, domain: string): number {
+function podsInDomain({ podsIn: existingPodsIn, adjustments }: TopologyCounts, domain: string): number {
   return existingPodsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
 }
 
@@ -252,7 +252,7 @@ function createAffinityScorer(
         weightedTerms.push({
           topologyKey: term.topologyKey,
           weight: sign * term.weight,
-          in: (domain) => counts.in(domain),
+          in: (domain) => counts.podsIn(domain),
         });
     }
   };

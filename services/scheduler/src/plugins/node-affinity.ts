@@ -37,21 +37,21 @@ const preferredOf = (pod: Pod) =>
  */
 export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {}): Plugin {
   const required = args.addedAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const matchesAdded = required === undefined ? undefined : compileNodeTerms(required.nodeSelectorTerms);
+  const matchesAddedAffinity = required === undefined ? undefined : compileNodeTerms(required.nodeSelectorTerms);
   const addedPreferences = compilePreferences(
     args.addedAffinity?.preferredDuringSchedulingIgnoredDuringExecution,
   );
   const matchesAllAffinity = (info: PodInfo, node: Node) =>
-    (matchesAdded === undefined || matchesAdded(node)) &&
+    (matchesAddedAffinity === undefined || matchesAddedAffinity(node)) &&
     (info.requiredNodes === undefined || info.requiredNodes(node));
   return {
     name,
     preFilter: (info) => {
       const podTerms = info.requiredNodes;
-      if (podTerms === undefined && matchesAdded === undefined) return undefined;
+      if (podTerms === undefined && matchesAddedAffinity === undefined) return undefined;
       const filter: NodeFilter = {
         filter: ({ node }) => {
-          if (matchesAdded !== undefined && !matchesAdded(node)) return addedAffinityMismatch;
+          if (matchesAddedAffinity !== undefined && !matchesAddedAffinity(node)) return addedAffinityMismatch;
           return podTerms !== undefined && !podTerms(node) ? nodeAffinityMismatch : undefined;
         },
       };

@@ -63,7 +63,7 @@ export function parseBalancedAllocationArgs(args: Args): { readonly resources?: 
   return resources === undefined ? {} : { resources };
 }
 
-export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAffinity } {
+export function parseNodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAffinity } {
   const affinityReader = args?.allowFields(...typeFields, 'addedAffinity').field('addedAffinity');
   if (affinityReader === undefined || affinityReader.isAbsent) return {};
   const required = affinityReader.field('requiredDuringSchedulingIgnoredDuringExecution');
@@ -71,17 +71,17 @@ export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAff
   return {
     addedAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: required.optional((selector) => ({
-        nodeSelectorTerms: selector.field('nodeSelectorTerms').list().map(nodeSelectorTerm),
+        nodeSelectorTerms: selector.field('nodeSelectorTerms').list().map(parseNodeSelectorTerm),
       })),
       preferredDuringSchedulingIgnoredDuringExecution: preferred.list().map((term) => ({
         weight: term.field('weight').int(1, 100),
-        preference: nodeSelectorTerm(term.field('preference')),
+        preference: parseNodeSelectorTerm(term.field('preference')),
       })),
     },
   };
 }
 
-function nodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
+function parseNodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
   const requirements = (listReader: ConfigReader) =>
     listReader.list().map(
       (entry): NodeSelectorRequirement => ({
@@ -96,7 +96,7 @@ function nodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
   };
 }
 
-export function interPodAffinityArgs(args: Args): InterPodAffinityArgs {
+export function parseInterPodAffinityArgs(args: Args): InterPodAffinityArgs {
   if (args === undefined) return {};
   args.allowFields(...typeFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
   return {

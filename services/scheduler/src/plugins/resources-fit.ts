@@ -37,13 +37,13 @@ const statusesMax = 1_000;
 const singleReasonStatuses = new Map<string, Readonly<Record<'final' | 'open', Status>>>();
 
 function rejectionStatus(reasons: readonly string[], isUnresolvable: boolean): Status {
-  const [only = ''] = reasons;
+  const [firstReason = ''] = reasons;
   if (reasons.length > 1) return cachedStatus(reasons, isUnresolvable);
-  let variants = singleReasonStatuses.get(only);
+  let variants = singleReasonStatuses.get(firstReason);
   if (variants === undefined) {
     variants = { final: cachedStatus(reasons, true), open: cachedStatus(reasons, false) };
     if (singleReasonStatuses.size >= statusesMax) singleReasonStatuses.clear();
-    singleReasonStatuses.set(only, variants);
+    singleReasonStatuses.set(firstReason, variants);
   }
   return isUnresolvable ? variants.final : variants.open;
 }
@@ -67,15 +67,15 @@ function checkResources(
   node: NodeInfo,
   isIgnored: (resource: string) => boolean,
 ): Status | undefined {
-  const noPodSlot = node.podCount + 1 > node.podsMax;
-  const noCpu = requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.milliCpu;
-  const noMemory =
+  const lacksPodSlot = node.podCount + 1 > node.podsMax;
+  const lacksCpu = requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.milliCpu;
+  const lacksMemory =
     requests.memoryBytes > 0 && requests.memoryBytes > node.allocatableMemoryBytes - node.memoryBytes;
-  const noDisk =
+  const lacksDisk =
     requests.ephemeralBytes > 0 &&
     requests.ephemeralBytes > node.allocatable.ephemeralBytes - node.ephemeralBytes;
-  if (requests.scalars === undefined && !noDisk && !noMemory && !noPodSlot) {
-    if (!noCpu) return undefined;
+  if (requests.scalars === undefined && !lacksDisk && !lacksMemory && !lacksPodSlot) {
+    if (!lacksCpu) return undefined;
     return requests.milliCpu > node.allocatableMilliCpu ? cpuAboveCapacity : tooLittleCpu;
   }
   const { allocatable } = node;
@@ -85,10 +85,10 @@ function checkResources(
     reasons.push(`Insufficient ${resource}`);
     isUnresolvable ||= amount > capacity;
   };
-  if (noPodSlot) reasons.push('Too many pods');
-  if (noCpu) addShortage('cpu', requests.milliCpu, allocatable.milliCpu);
-  if (noMemory) addShortage('memory', requests.memoryBytes, allocatable.memoryBytes);
-  if (noDisk) addShortage('ephemeral-storage', requests.ephemeralBytes, allocatable.ephemeralBytes);
+  if (lacksPodSlot) reasons.push('Too many pods');
+  if (lacksCpu) addShortage('cpu', requests.milliCpu, allocatable.milliCpu);
+  if (lacksMemory) addShortage('memory', requests.memoryBytes, allocatable.memoryBytes);
+  if (lacksDisk) addShortage('ephemeral-storage', requests.ephemeralBytes, allocatable.ephemeralBytes);
   for (const [resource, amount] of requests.scalars ?? []) {
     if (amount === 0 || isIgnored(resource)) continue;
     const capacity = allocatable.scalars?.get(resource) ?? 0;
@@ -170,14 +170,14 @@ type Shares = ReturnType<typeof resourceShares>;
 
 function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => number {
   if (type === 'RequestedToCapacityRatio') return ratioScorer(shape ?? []);
-  const least = type === 'LeastAllocated';
+  const prefersLeastAllocated = type === 'LeastAllocated';
   return (shares) => {
     let sum = 0;
     let weights = 0;
     for (const { capacity, requested, weight } of shares) {
       if (capacity === 0) continue;
       const used = Math.min(requested, capacity);
-      const scoredAmount = least ? capacity - used : used;
+      const scoredAmount = prefersLeastAllocated ? capacity - used : used;
       sum += Math.trunc((scoredAmount * 100) / capacity) * weight;
       weights += weight;
     }

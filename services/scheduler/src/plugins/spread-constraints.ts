@@ -162,7 +162,7 @@ export function spreadQuery(
   return {
     key,
     topologyKey: constraint.topologyKey,
-    includes: (node) => hasAllTopologyKeys(node.labels, required) && includesNode(constraint, info, node),
+    includesNode: (node) => hasAllTopologyKeys(node.labels, required) && includesNode(constraint, info, node),
     countPods: (node) => countMatchingPods(node, info.namespace, selector),
   };
 }

@@ -20,7 +20,7 @@ import {
 
 const name = 'PodTopologySpread';
 const tooSkewed = unschedulable(name, "node(s) didn't match pod topology spread constraints");
-const noLabel = unresolvable(
+const missingLabelStatus = unresolvable(
   name,
   "node(s) didn't match pod topology spread constraints (missing required label)",
 );
@@ -35,8 +35,8 @@ export interface TopologySpreadArgs {
  * ScheduleAnyway (soft) constraints score nodes.
  */
 export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handle, 'listers'>): Plugin {
-  const isSystem = (args.defaultingType ?? 'System') === 'System';
-  const defaults = isSystem ? systemDefaults : (args.defaultConstraints ?? []);
+  const usesSystemDefaults = (args.defaultingType ?? 'System') === 'System';
+  const defaults = usesSystemDefaults ? systemDefaults : (args.defaultConstraints ?? []);
   const constraintsOf = (pod: Pod, whenUnsatisfiable: string) =>
     (pod.spec?.topologySpreadConstraints ?? []).length > 0
       ? explicitConstraints(pod, whenUnsatisfiable)
@@ -52,7 +52,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
       if (constraints.length === 0) return undefined;
       // With the system's default constraints, a node need not have every topology key, so that pods are
       // spread over hosts in a cluster without zones.
-      const requiresAllKeys = !isSystem || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
+      const requiresAllKeys = !usesSystemDefaults || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
       return spreadScorer(info, constraints, { nodes, snapshot, requiresAllKeys });
     },
     hints: [
@@ -119,11 +119,11 @@ class SpreadFilter implements NodeFilter {
   filter({ labels }: NodeInfo): Status | undefined {
     for (const { constraint, counts, self, adjustments } of this.#hardConstraints) {
       const domain = getField(labels, constraint.topologyKey);
-      if (domain === undefined) return noLabel;
-      const pods = counts.in(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
+      if (domain === undefined) return missingLabelStatus;
+      const pods = counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
       const hasMinDomains = counts.domainCount >= constraint.minDomains;
-      const lowest = hasMinDomains ? (adjustments.size === 0 ? counts.lowest() : counts.lowest(domain, pods)) : 0;
-      if (pods + self - lowest > constraint.maxSkew) return tooSkewed;
+      const minPods = hasMinDomains ? (adjustments.size === 0 ? counts.minPods() : counts.minPods(domain, pods)) : 0;
+      if (pods + self - minPods > constraint.maxSkew) return tooSkewed;
     }
     return undefined;
   }
@@ -165,8 +165,8 @@ function spreadScorer(
   const required = requiresAllKeys ? constraints : [];
   const eligibleNodes = requiresAllKeys ? nodes.filter(({ labels }) => hasAllTopologyKeys(labels, constraints)) : nodes;
   const soft = constraints.map((constraint) => {
-    const isHost = constraint.topologyKey === hostnameLabel;
-    const size = isHost ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
+    const isHostnameKey = constraint.topologyKey === hostnameLabel;
+    const size = isHostnameKey ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
     const counts = snapshot.countByDomain(spreadQuery(constraint, info, required));
     return { constraint, counts, weight: Math.log(size + 2) };
   });
@@ -179,7 +179,7 @@ function spreadScorer(
       for (const { constraint, counts, weight } of soft) {
         const domain = getField(node.labels, constraint.topologyKey);
         if (domain === undefined) continue;
-        sum += counts.in(domain) * weight + (constraint.maxSkew - 1);
+        sum += counts.podsIn(domain) * weight + (constraint.maxSkew - 1);
       }
       return Math.round(sum);
     },

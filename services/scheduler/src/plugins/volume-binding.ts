@@ -33,7 +33,7 @@ const volumeGone = unresolvable(
   name,
   'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)',
 );
-const immediateUnbound = unresolvable(name, 'pod has unbound immediate PersistentVolumeClaims');
+const unboundImmediateClaims = unresolvable(name, 'pod has unbound immediate PersistentVolumeClaims');
 /** How often preBind checks whether the pod's PVCs are bound. */
 const pollMs = 250;
 
@@ -80,7 +80,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
       if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
       const unbound = claims.filter((claim) => !isBound(claim));
       if (unbound.some((claim) => !waitsForFirstConsumer(claim, handle.listers)))
-        return { refused: immediateUnbound };
+        return { refused: unboundImmediateClaims };
       const filter: NodeFilter = {
         filter: ({ node }) => {
           const plan = binder.plan(claims, node);
@@ -248,9 +248,9 @@ class VolumeBinder {
    * Checks the new volumes, because a provisioner may have made a volume that the selected node cannot reach.
    */
   #checkProvisioned(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
-    const inaccessible = claims.find((claim) => this.#checkBoundClaims([claim], node) === affinityConflict);
-    if (inaccessible === undefined) return undefined;
-    const mismatch = `pv "${inaccessible.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
+    const inaccessibleClaim = claims.find((claim) => this.#checkBoundClaims([claim], node) === affinityConflict);
+    if (inaccessibleClaim === undefined) return undefined;
+    const mismatch = `pv "${inaccessibleClaim.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
     return errorStatus(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);
   }
 

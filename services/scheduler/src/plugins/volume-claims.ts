@@ -89,7 +89,7 @@ export function findVolume(
   isReserved: (volume: string) => boolean,
 ): PersistentVolume | undefined {
   const requestedBytes = quantityValue(claim.spec?.resources?.requests?.storage);
-  const modes = claim.spec?.accessModes ?? [];
+  const accessModes = claim.spec?.accessModes ?? [];
   const selector = claim.spec?.selector === undefined ? undefined : compileSelector(claim.spec.selector);
   let smallest: PersistentVolume | undefined;
   let smallestSize = Number.POSITIVE_INFINITY;
@@ -114,7 +114,7 @@ export function findVolume(
     }
     if (status?.phase !== 'Available' || size >= smallestSize || !volumeFitsNode(volume, node)) continue;
     if (selector !== undefined && !selector.matches(metadata.labels)) continue;
-    if (!modes.every((mode) => spec?.accessModes?.includes(mode) === true)) continue;
+    if (!accessModes.every((mode) => spec?.accessModes?.includes(mode) === true)) continue;
     smallest = volume;
     smallestSize = size;
   }

@@ -42,20 +42,20 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
         filter: {
           filter: (node) => {
             const drivers = listers.csiNodes.get(node.name)?.spec.drivers ?? [];
-            const limits = new Map(drivers.map((driver) => [driver.name, driver.allocatable?.count]));
-            const missingDriver = required.find(({ driver }) => !limits.has(driver));
+            const limitByDriver = new Map(drivers.map((driver) => [driver.name, driver.allocatable?.count]));
+            const missingDriver = required.find(({ driver }) => !limitByDriver.has(driver));
             if (missingDriver !== undefined) return missingDriver.status;
-            if (podVolumes.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
+            if (podVolumes.every(({ driver }) => limitByDriver.get(driver) === undefined)) return undefined;
             const used = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
             const volumeIdsByDriver = new Map<string, Set<string>>();
             for (const { driver, id } of [...volumesOf(used), ...volumesAttachedTo(node.name)])
               volumeIdsByDriver.set(driver, (volumeIdsByDriver.get(driver) ?? new Set()).add(id));
             for (const { driver, id } of podVolumes) {
-              const ids = volumeIdsByDriver.get(driver) ?? new Set();
-              volumeIdsByDriver.set(driver, ids);
-              if (ids.has(id)) continue;
-              ids.add(id);
-              if (ids.size > (limits.get(driver) ?? Number.POSITIVE_INFINITY)) return limitExceeded;
+              const volumeIds = volumeIdsByDriver.get(driver) ?? new Set();
+              volumeIdsByDriver.set(driver, volumeIds);
+              if (volumeIds.has(id)) continue;
+              volumeIds.add(id);
+              if (volumeIds.size > (limitByDriver.get(driver) ?? Number.POSITIVE_INFINITY)) return limitExceeded;
             }
             return undefined;
           },

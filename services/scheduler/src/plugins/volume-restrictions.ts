@@ -62,7 +62,7 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
           filter: (node) => {
             const hasDiskConflict = (other: PodInfo) =>
               disksOf(other).some((theirs) =>
-                disks.some((mine) => mine.id === theirs.id && !(mine.readOnly && theirs.readOnly)),
+                disks.some((podDisk) => podDisk.id === theirs.id && !(podDisk.readOnly && theirs.readOnly)),
               );
             if (disks.length > 0 && node.pods.some(hasDiskConflict)) return diskConflict;
             return userCount > 0 ? pvcConflict : undefined;

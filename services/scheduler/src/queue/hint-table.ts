@@ -30,7 +30,7 @@ export class HintTable {
    * Returns whether the plugin handles this kind of event at all. This is a cheap check before the hints are
    * evaluated for a pod.
    */
-  listens(plugin: string, kind: EventKind): boolean {
+  handlesKind(plugin: string, kind: EventKind): boolean {
     return this.#withoutHints.has(plugin) || this.#hintsByPlugin.get(plugin)?.has(kind) === true;
   }
 

@@ -20,7 +20,7 @@ export class KeyedHeap<T> {
   constructor(compare: (a: T, b: T) => number) {
     this.#heap = new Heap({
       isBefore: (a, b) => (compare(a.item, b.item) || a.sequence - b.sequence) < 0,
-      moved: (entry, index) => {
+      onMove: (entry, index) => {
         entry.index = index;
       },
     });

@@ -15,7 +15,7 @@ export class Nominator implements Nominations {
     return this.#nominationByPod.size;
   }
 
-  on(nodeName: string): readonly PodInfo[] {
+  podsOn(nodeName: string): readonly PodInfo[] {
     const pods = this.#podsByNode.get(nodeName);
     return pods === undefined ? noPods : [...pods.values()];
   }

@@ -47,7 +47,7 @@ export interface QueueSizes {
   readonly gated: number;
 }
 
-interface InFlight {
+interface InFlightPod {
   readonly queued: QueuedPod;
   /**
    * The sequence number of the first cluster event after the attempt started. -1 forces a retry if the
@@ -74,7 +74,7 @@ export class SchedulingQueue {
   readonly #earlyRetryQueue: KeyedHeap<WaitingPod>;
   readonly #unschedulable = new Map<string, WaitingPod>();
   readonly #podKeysByPlugin = new Map<string, Set<string>>();
-  readonly #inFlight = new Map<string, InFlight>();
+  readonly #inFlightPods = new Map<string, InFlightPod>();
   #bufferedEvents: ClusterEvent[] = [];
   #firstEventIndex = 0;
   #wake: (() => void) | undefined;
@@ -108,7 +108,7 @@ export class SchedulingQueue {
   /** Includes pods in flight. */
   has(key: string): boolean {
     return (
-      this.#inFlight.has(key) ||
+      this.#inFlightPods.has(key) ||
       this.#activeQueue.get(key) !== undefined ||
       this.#backoffQueue.get(key) !== undefined ||
       this.#unschedulable.has(key)
@@ -127,9 +127,9 @@ export class SchedulingQueue {
     if (activePod !== undefined) this.#activeQueue.put(key, { ...activePod, info });
     const backoffPod = this.#backoffQueue.get(key);
     if (backoffPod !== undefined) this.#startBackoff({ ...backoffPod, info });
-    const inFlight = this.#inFlight.get(key);
+    const inFlight = this.#inFlightPods.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
-    if (inFlight !== undefined && events.length > 0) this.#inFlight.set(key, { ...inFlight, firstEventIndex: -1 });
+    if (inFlight !== undefined && events.length > 0) this.#inFlightPods.set(key, { ...inFlight, firstEventIndex: -1 });
     const waitingPod = this.#unschedulable.get(key);
     if (waitingPod === undefined) return;
     const updatedPod = { ...waitingPod, info };
@@ -141,19 +141,19 @@ export class SchedulingQueue {
     this.#activeQueue.remove(key);
     this.#endBackoff(key);
     this.#removeUnschedulable(key);
-    this.#inFlight.delete(key);
+    this.#inFlightPods.delete(key);
   }
 
   /** Requeues the pods that a cluster event may have made schedulable. */
   handleEvent(event: ClusterEvent): void {
-    if (this.#inFlight.size > 0) this.#recordEvent(event);
+    if (this.#inFlightPods.size > 0) this.#recordEvent(event);
     const keysToRequeue = new Set<string>();
     for (const [plugin, rejectedKeys] of this.#podKeysByPlugin) {
       for (const key of rejectedKeys) {
         const waitingPod = this.#unschedulable.get(key);
         if (waitingPod === undefined || keysToRequeue.has(key)) continue;
         const hints = this.#options.profileOf(waitingPod.info)?.hints;
-        if (hints?.listens(plugin, event.kind) !== true) continue;
+        if (hints?.handlesKind(plugin, event.kind) !== true) continue;
         if (hints.shouldRequeue(plugin, waitingPod.info, event)) keysToRequeue.add(key);
       }
     }
@@ -188,7 +188,7 @@ export class SchedulingQueue {
     const nextPod = this.#closed ? undefined : this.#activeQueue.take();
     if (nextPod === undefined) return undefined;
     const queued = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
-    this.#inFlight.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
+    this.#inFlightPods.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
     return queued;
   }
 
@@ -206,8 +206,8 @@ export class SchedulingQueue {
 
   /** Ends the attempt for a pod that is bound or deleted. A newer pod with the same name stays in flight. */
   done({ key, uid }: PodInfo): void {
-    if (this.#inFlight.get(key)?.queued.info.uid === uid) this.#inFlight.delete(key);
-    if (this.#inFlight.size === 0) this.#dropEvents(this.#bufferedEvents.length);
+    if (this.#inFlightPods.get(key)?.queued.info.uid === uid) this.#inFlightPods.delete(key);
+    if (this.#inFlightPods.size === 0) this.#dropEvents(this.#bufferedEvents.length);
   }
 
   /**
@@ -216,15 +216,15 @@ export class SchedulingQueue {
    * empty, an error occurred, and the pod is tried again after its backoff.
    */
   unschedulable(queued: QueuedPod, info: PodInfo, plugins: ReadonlySet<string>): void {
-    const inFlight = this.#inFlight.get(info.key);
+    const inFlight = this.#inFlightPods.get(info.key);
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
     if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
     const waitingPod: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
-    const missed = inFlight.firstEventIndex < this.#firstEventIndex;
+    const hasMissedEvents = inFlight.firstEventIndex < this.#firstEventIndex;
     const eventsDuringAttempt = this.#bufferedEvents.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
     this.done(info);
     this.#addUnschedulable(waitingPod);
-    if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event)))
+    if (plugins.size === 0 || hasMissedEvents || eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event)))
       this.#requeue(waitingPod);
   }
 
@@ -249,7 +249,7 @@ export class SchedulingQueue {
     const hints = this.#options.profileOf(info)?.hints;
     if (hints === undefined) return false;
     for (const plugin of plugins) {
-      if (hints.listens(plugin, event.kind) && hints.shouldRequeue(plugin, info, event)) return true;
+      if (hints.handlesKind(plugin, event.kind) && hints.shouldRequeue(plugin, info, event)) return true;
     }
     return false;
   }
@@ -334,10 +334,10 @@ export class SchedulingQueue {
     this.#bufferedEvents.push(event);
     // Trim the buffer only once every 1,000 events.
     if (this.#bufferedEvents.length % 1_000 !== 0) return;
-    let oldest = this.#firstEventIndex + this.#bufferedEvents.length;
-    for (const { firstEventIndex } of this.#inFlight.values()) if (firstEventIndex >= 0) oldest = Math.min(oldest, firstEventIndex);
+    let oldestNeededIndex = this.#firstEventIndex + this.#bufferedEvents.length;
+    for (const { firstEventIndex } of this.#inFlightPods.values()) if (firstEventIndex >= 0) oldestNeededIndex = Math.min(oldestNeededIndex, firstEventIndex);
     const excess = this.#bufferedEvents.length - eventsMax;
-    this.#dropEvents(Math.max(oldest - this.#firstEventIndex, excess));
+    this.#dropEvents(Math.max(oldestNeededIndex - this.#firstEventIndex, excess));
   }
 
   #dropEvents(count: number): void {

@@ -7,7 +7,7 @@ import type { DecisionRecord } from './decision-record.js';
 /** The scheduler state that `kubelab why` queries to explain where a pod was placed, or why it is pending. */
 export interface WhySource {
   /** Whether this scheduler is the leader. */
-  readonly leads: boolean;
+  readonly isLeader: boolean;
   /** Whether the scheduler's informer caches have synced. */
   readonly synced: boolean;
   decisions(pod: string): DecisionRecord[];
@@ -37,7 +37,7 @@ export interface DecisionsResponse {
 export function whyService(source: WhySource): WireService {
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const requireLeader = (head: unknown) => {
-    if (!source.leads && !(source.synced && propertiesOf(head).allowsStandby === true))
+    if (!source.isLeader && !(source.synced && propertiesOf(head).allowsStandby === true))
       throw new WireError('failedPrecondition', 'this scheduler stands by: ask the one that leads');
   };
   return {

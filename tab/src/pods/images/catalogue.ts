@@ -7,7 +7,7 @@ import { commonPrograms } from '../programs/index.js';
 import type { Program } from '../system/contract.js';
 import { findProgram, runProgram } from '../system/task.js';
 import { mysqld, acceptOnlyServer, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
-import { appServer, echoGet, echoServer, nodeWith, webServer } from './kubelab.js';
+import { appServer, echoGet, echoServer, createNodeProgram, webServer } from './kubelab.js';
 import { nginx } from './nginx.js';
 import { nginxFiles } from './nginx-config.js';
 import {
@@ -45,11 +45,11 @@ interface ImageDefinition extends Partial<Pick<SimulatedImage, 'entrypoint' | 'c
 
 const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): ImageDefinition => ({
   entrypoint: ['node', 'server.mjs'],
-  programs: { node: nodeWith(scripts) },
+  programs: { node: createNodeProgram(scripts) },
   memoryMi: 12,
 });
 const shellImage: ImageDefinition = { cmd: ['sh'], optionsTo: ['sh'] };
-const nodeImage: ImageDefinition = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
+const nodeImage: ImageDefinition = { entrypoint: ['node'], programs: { node: createNodeProgram({}) } };
 const pause: ImageDefinition = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
 const serverImage = (name: string, program: Program): ImageDefinition => ({
   cmd: [name],
@@ -57,14 +57,14 @@ const serverImage = (name: string, program: Program): ImageDefinition => ({
   programs: { [name]: program },
   memoryMi: 4,
 });
-const nginxOn = (port: number): ImageDefinition => ({
+const nginxImage = (port: number): ImageDefinition => ({
   ...serverImage('nginx', nginx),
   files: nginxFiles(port),
   version: ['NGINX_VERSION', '1.29'],
 });
 const bootcampImage: ImageDefinition = {
   cmd: ['node', 'server.js'],
-  programs: { node: nodeWith({ 'server.js': bootcampServer }) },
+  programs: { node: createNodeProgram({ 'server.js': bootcampServer }) },
   files: {
     '/server.js':
       '// An emulated server: it responds on port 8080 with the name of its pod and its version.\n',
@@ -84,7 +84,7 @@ const curlImage: ImageDefinition = {
       runProgram(task, findProgram(task, args[0] ?? '') ? args : ['curl', ...args]),
   },
 };
-const logAgent = serverImage('fluentd', acceptOnlyServer(24_224));
+const fluentdImage = serverImage('fluentd', acceptOnlyServer(24_224));
 
 const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
   Object.entries<ImageDefinition>({
@@ -94,12 +94,12 @@ const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
     'kubelab/webhook': nodeScriptImage({ 'server.mjs': webhookServer }),
     'kubelab/node': nodeImage,
     node: nodeImage,
-    nginx: nginxOn(80),
-    'registry.k8s.io/nginx-slim': nginxOn(80),
-    'nginxinc/nginx-unprivileged': { ...nginxOn(8080), user: '101' },
-    'bitnami/nginx': { ...nginxOn(8080), user: '1001' },
-    'wbitt/network-multitool': nginxOn(80),
-    'praqma/network-multitool': nginxOn(80),
+    nginx: nginxImage(80),
+    'registry.k8s.io/nginx-slim': nginxImage(80),
+    'nginxinc/nginx-unprivileged': { ...nginxImage(8080), user: '101' },
+    'bitnami/nginx': { ...nginxImage(8080), user: '1001' },
+    'wbitt/network-multitool': nginxImage(80),
+    'praqma/network-multitool': nginxImage(80),
     'gcr.io/google-samples/kubernetes-bootcamp': bootcampImage,
     'gcr.io/k8s-minikube/kubernetes-bootcamp': bootcampImage,
     'jocatalin/kubernetes-bootcamp': bootcampImage,
@@ -123,8 +123,8 @@ const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
     mariadb: serverImage('mysqld', mysqld),
     mongo: serverImage('mongod', acceptOnlyServer(27_017)),
     memcached: serverImage('memcached', acceptOnlyServer(11_211)),
-    fluentd: logAgent,
-    'quay.io/fluentd_elasticsearch/fluentd': logAgent,
+    fluentd: fluentdImage,
+    'quay.io/fluentd_elasticsearch/fluentd': fluentdImage,
     perl: { ...shellImage, programs: { perl } },
     python: { ...shellImage, programs: { python, python3: python } },
     httpd: {

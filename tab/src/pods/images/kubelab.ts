@@ -22,7 +22,7 @@ const portOf = ({ env }: Task) => Number(env.get('PORT') ?? '8080');
 const textResponse = (status: number, line: string): HttpResponse => ({ status, body: `${line}\n` });
 
 /** Returns a simulated `node` program that can run only the given scripts. */
-export function nodeWith(scripts: Readonly<Record<string, Program>>): Program {
+export function createNodeProgram(scripts: Readonly<Record<string, Program>>): Program {
   const scriptsByName = new Map(Object.entries(scripts));
   return (task, [path = '', ...args]) => {
     const script = scriptsByName.get(path.split('/').at(-1) ?? '');

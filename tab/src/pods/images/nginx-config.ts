@@ -49,8 +49,8 @@ http {
 
 /** Parses a file with its includes, and adds their paths to `loadedPaths`. Throws ProgramError. */
 export function readConfig(task: Task, path: string, loadedPaths: string[]): Directive[] {
-  const invalid = (text: string) => new ProgramError(`[emerg] ${text} in ${path}`);
-  if (loadedPaths.push(path) > filesMax) throw invalid(`more than ${filesMax} files are included`);
+  const configError = (text: string) => new ProgramError(`[emerg] ${text} in ${path}`);
+  if (loadedPaths.push(path) > filesMax) throw configError(`more than ${filesMax} files are included`);
   const top: Directive[] = [];
   const openBlocks = [top];
   const pendingWords: string[] = [];
@@ -58,7 +58,7 @@ export function readConfig(task: Task, path: string, loadedPaths: string[]): Dir
     const [name, ...args] = pendingWords.splice(0);
     if (delimiter === '}' && name === undefined && openBlocks.pop() !== top) return;
     if (delimiter === '}' || name === undefined || openBlocks.length > depthMax)
-      throw invalid(`unexpected "${delimiter}"`);
+      throw configError(`unexpected "${delimiter}"`);
     const directive: Directive = { name, args, block: [] };
     const newDirectives =
       name === 'include'
@@ -74,7 +74,7 @@ export function readConfig(task: Task, path: string, loadedPaths: string[]): Dir
     else if (!token.startsWith('#'))
       pendingWords.push(token.replace(/^(["'])(.*)\1$/s, '$2').replaceAll('\\"', '"'));
   if (pendingWords.length > 0 || openBlocks.length > 1)
-    throw invalid('unexpected end of file, expecting ";" or "}"');
+    throw configError('unexpected end of file, expecting ";" or "}"');
   return top;
 }
 

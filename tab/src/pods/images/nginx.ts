@@ -8,7 +8,7 @@ import { compileRe2 } from '../system/regex.js';
 import { requireContainer, printLines, readFile } from '../system/task.js';
 import { type Directive, mainConfigPath, directivesNamed, readConfig } from './nginx-config.js';
 import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
-import { errorPage, logged } from './web-servers.js';
+import { errorPage, logRequest } from './web-servers.js';
 
 const upstreamTimeoutMs = 5_000;
 const accessLogLengthMax = 65_536;
@@ -41,7 +41,7 @@ export const nginx: Program = (task, args) => {
   ))
     printToStderr(`the simulated nginx ignores "${directive}"`);
   const listenerClosers: (() => void)[] = [];
-  const load = () => {
+  const loadConfig = () => {
     const http = directivesNamed(readConfig(task, path, []), 'http').flatMap(({ block }) => block);
     for (const close of listenerClosers.splice(0)) close();
     for (const port of new Set(directivesNamed(http, 'server').flatMap(portsOf))) {
@@ -49,8 +49,8 @@ export const nginx: Program = (task, args) => {
       printToStderr(`${name} (simulated) listens on port ${port}`);
     }
   };
-  load();
-  container.reload = load;
+  loadConfig();
+  container.reload = loadConfig;
   return waitForSigterm(task);
 };
 
@@ -65,17 +65,17 @@ function portsOf({ block }: Directive): number[] {
  * Selects the `location` block for a path. An exact match wins, then the first regular expression, then the
  * longest prefix.
  */
-function locationOf(block: readonly Directive[], path: string): Directive | undefined {
+function selectLocation(block: readonly Directive[], path: string): Directive | undefined {
   const locations = directivesNamed(block, 'location');
   const prefixOf = ({ args }: Directive) => args.at(-1) ?? '';
-  const [longest] = locations
+  const [longestPrefixMatch] = locations
     .filter((entry) => !/^[=~]/.test(entry.args[0] ?? '') && path.startsWith(prefixOf(entry)))
     .sort((a, b) => prefixOf(b).length - prefixOf(a).length);
-  const matches = ({ args: [modifier = '', source] }: Directive) =>
+  const matchesRegex = ({ args: [modifier = '', source] }: Directive) =>
     modifier.startsWith('~') &&
-    longest?.args[0] !== '^~' &&
+    longestPrefixMatch?.args[0] !== '^~' &&
     compileRe2(`${modifier === '~*' ? '(?i)' : ''}${source}`).test(path);
-  return locations.find(({ args }) => args.join('') === `=${path}`) ?? locations.find(matches) ?? longest;
+  return locations.find(({ args }) => args.join('') === `=${path}`) ?? locations.find(matchesRegex) ?? longestPrefixMatch;
 }
 
 async function respond(
@@ -90,7 +90,7 @@ async function respond(
     servers.find(({ block }) => directivesNamed(block, directive).some(({ args }) => args.includes(word)));
   const { block = [] } =
     findServer('server_name', host) ?? findServer('listen', 'default_server') ?? servers[0] ?? {};
-  const location = locationOf(block, uri);
+  const location = selectLocation(block, uri);
   const builtinVariables = {
     host,
     uri,
@@ -112,7 +112,7 @@ async function respond(
   const page = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
   const extraHeaders = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));
   const headers = { 'Content-Type': 'text/html', ...page.headers, Server: name, ...extraHeaders };
-  return logged({ ...task, stdout: createAccessLogWriter(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
+  return logRequest({ ...task, stdout: createAccessLogWriter(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
     ...page,
     headers,
   });

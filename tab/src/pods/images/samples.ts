@@ -6,7 +6,7 @@ import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { requireContainer, printLines } from '../system/task.js';
 import { listen, waitForSigterm, withoutQuery } from './serve.js';
-import { logged } from './web-servers.js';
+import { logRequest } from './web-servers.js';
 
 const healthyMs = 10_000;
 const calculationCpuMs = 40;
@@ -20,7 +20,7 @@ const createHttpServer =
   (port: number, page: RenderPage): Program =>
   (task) => {
     listen(task, port, {
-      http: (request) => logged(task, request, { status: 200, body: page(task, request) }),
+      http: (request) => logRequest(task, request, { status: 200, body: page(task, request) }),
     });
     task.stdout(`${hostnameOf(task)} listens on port ${port}\n`);
     return waitForSigterm(task);
@@ -66,7 +66,7 @@ export const failingServer: Program = (task) => {
 
 export const hostnameServer = createHttpServer(9376, hostnameOf);
 
-const netexecPage: RenderPage = (task, request) =>
+const renderNetexecPage: RenderPage = (task, request) =>
   new Map([
     ['/hostname', hostnameOf(task)],
     ['/clientip', request.client],
@@ -75,7 +75,7 @@ const netexecPage: RenderPage = (task, request) =>
 
 export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   const options = new Options(args, 'port|http-port=');
-  if (mode === 'netexec') return createHttpServer(options.number('port', 8080), netexecPage)(task, []);
+  if (mode === 'netexec') return createHttpServer(options.number('port', 8080), renderNetexecPage)(task, []);
   if (mode === 'serve-hostname') return createHttpServer(options.number('port', 9376), hostnameOf)(task, []);
   if (mode === 'liveness') return failingServer(task, []);
   if (mode === 'pause') return waitForSigterm(task);

@@ -18,7 +18,7 @@ export const errorPage = (status: number): HttpResponse => ({
 });
 
 /** Writes an access log line and returns the response unchanged. */
-export function logged(
+export function logRequest(
   task: Task,
   { client, method, path, headers }: HttpRequest,
   response: HttpResponse,
@@ -40,7 +40,7 @@ function serveFolder(
       const content = requestedFile(task, root, request);
       const missingStatus = withoutQuery(request) === '/' ? 403 : 404;
       const page = content === undefined ? errorPage(missingStatus) : { status: 200, body: content };
-      return logged(task, request, { ...page, headers: { Server: name, 'Content-Type': 'text/html' } });
+      return logRequest(task, request, { ...page, headers: { Server: name, 'Content-Type': 'text/html' } });
     },
   });
   task.stderr(`${name} (simulated) serves ${root} on port ${port}\n`);
@@ -80,7 +80,7 @@ export const httpEcho: Program = (task, args) => {
     status: options.number('status-code', 200),
     body: `${options.text('text') ?? 'hello-world'}\n`,
   };
-  listen(task, Number(address.split(':').at(-1)), { http: (request) => logged(task, request, response) });
+  listen(task, Number(address.split(':').at(-1)), { http: (request) => logRequest(task, request, response) });
   task.stderr(`server is listening on ${address}\n`);
   return waitForSigterm(task);
 };

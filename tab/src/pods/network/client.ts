@@ -31,7 +31,7 @@ export interface ConnectOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export type Lookup =
+export type LookupResult =
   | { readonly outcome: 'found'; readonly answers: readonly Answer[] }
   | { readonly outcome: 'NXDOMAIN' | 'SERVFAIL' | 'timeout' };
 
@@ -72,11 +72,11 @@ export class NetworkClient {
   }
 
   /** Queries the name with each domain of the search list, in the order that `ndots` gives. */
-  async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<Lookup> {
+  async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<LookupResult> {
     const searched = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
-    const ordered =
+    const orderedNames =
       name.split('.').length > this.#resolverOption('ndots', 1) ? [name, ...searched] : [...searched, name];
-    const candidates = name.endsWith('.') ? [name.slice(0, -1)] : ordered;
+    const candidates = name.endsWith('.') ? [name.slice(0, -1)] : orderedNames;
     let outcome: 'NXDOMAIN' | 'SERVFAIL' = 'NXDOMAIN';
     for (const candidate of candidates.filter((text) => validName.test(text))) {
       const query = encode({

@@ -2,7 +2,7 @@ import type { DnsConfig } from '@kubelab/dns';
 import type { PodNetwork } from './network.js';
 
 const headerBytes = 12;
-const nxdomain = 3;
+const nxdomainCode = 3;
 /** The DNS header flags of a response to a recursive query, by a server that offers recursion. */
 const responseFlags = 0x8180;
 
@@ -28,10 +28,10 @@ export function createDnsSockets(network: PodNetwork): NonNullable<DnsConfig['so
     exchange: {
       query: async (_server, { questionBytes }) => {
         const message = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(questionBytes)]);
-        message.writeUInt16BE(responseFlags | nxdomain, 2);
+        message.writeUInt16BE(responseFlags | nxdomainCode, 2);
         // Sets the question count (QDCOUNT) to 1.
         message.writeUInt16BE(1, 4);
-        return { message, rcode: nxdomain, isTruncated: false, lifetimes: [], ttlSeconds: undefined };
+        return { message, rcode: nxdomainCode, isTruncated: false, ttlOffsets: [], ttlSeconds: undefined };
       },
     },
   };

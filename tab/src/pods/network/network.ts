@@ -12,7 +12,7 @@ interface Socket {
 
 /** The simulated pod network. It routes the connections of pods, of probes and of the user's machine. */
 export class PodNetwork {
-  readonly #isUp: (host: string) => boolean;
+  readonly #isHostUp: (host: string) => boolean;
   readonly #sockets = new Map<string, Socket>();
   /** For each address of a pod or a node, the address of the node. */
   readonly #nodeIps = new Map<string, string>();
@@ -21,8 +21,8 @@ export class PodNetwork {
 
   readonly #dropFilters: ((source: string, target: Target) => boolean)[] = [];
 
-  constructor(isUp: (host: string) => boolean) {
-    this.#isUp = isUp;
+  constructor(isHostUp: (host: string) => boolean) {
+    this.#isHostUp = isHostUp;
   }
 
   attach(ip: string, nodeIp: string): void {
@@ -50,7 +50,7 @@ export class PodNetwork {
 
   readonly serverAt = (target: Target): Server | undefined => {
     const socket = this.#sockets.get(keyOf(target));
-    return socket !== undefined && this.#isUp(socket.owner) ? socket.server : undefined;
+    return socket !== undefined && this.#isHostUp(socket.owner) ? socket.server : undefined;
   };
 
   /** Rejects with ConnectError. Never resolves if a policy or a fault drops the connection. */
@@ -67,7 +67,7 @@ export class PodNetwork {
     // Policies and link faults do not apply to connections from the pod itself or from its node.
     if (policyPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
       if (!policyPlane.permits(source.ip, target)) return neverRespond();
-      if (this.#isUp(policyPlane.host)) await policyPlane.applyLinkFaults(source.ip, target);
+      if (this.#isHostUp(policyPlane.host)) await policyPlane.applyLinkFaults(source.ip, target);
     }
     const server = this.serverAt(target);
     if (server !== undefined) return server;
@@ -83,13 +83,13 @@ export class PodNetwork {
   #localhostOf({ ip, nodeIp }: Source): string {
     if (nodeIp !== undefined) return ip;
     return (
-      [...this.#dataPlanes].find(([node, plane]) => this.#isUp(plane.host) && !this.#isCutOff(node))?.[0] ??
+      [...this.#dataPlanes].find(([node, plane]) => this.#isHostUp(plane.host) && !this.#isIsolated(node))?.[0] ??
       ip
     );
   }
 
   /** The user's machine avoids an isolated node, as a load balancer would. */
-  #isCutOff(nodeIp: string): boolean {
+  #isIsolated(nodeIp: string): boolean {
     return this.#dropFilters.some((shouldDrop) => shouldDrop('', { host: nodeIp, port: 0 }));
   }
 
@@ -97,7 +97,7 @@ export class PodNetwork {
     return [...this.#dataPlanes]
       .filter(
         ([ip, plane]) =>
-          (nodeIp === undefined ? !this.#isCutOff(ip) : ip === nodeIp) && this.#isUp(plane.host),
+          (nodeIp === undefined ? !this.#isIsolated(ip) : ip === nodeIp) && this.#isHostUp(plane.host),
       )
       .map(([, plane]) => plane);
   }

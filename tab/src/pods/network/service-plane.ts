@@ -48,12 +48,12 @@ export class SimulatedDataPlane implements ServicePlane {
   }
 
   apply(rules: readonly DesiredListener[]): void {
-    const listenerOf = (rule: DesiredListener): [string, Listener] => {
+    const toListenerEntry = (rule: DesiredListener): [string, Listener] => {
       const key = keyOf({ ...rule, host: rule.host === wildcardAddress ? this.#nodeIp : rule.host });
       return [key, { rule, balancer: this.#listeners.get(key)?.balancer ?? new Balancer() }];
     };
     this.#options.spans.rules(() => {
-      this.#listeners = new Map(rules.map(listenerOf));
+      this.#listeners = new Map(rules.map(toListenerEntry));
       return undefined;
     });
   }
@@ -88,11 +88,11 @@ export class SimulatedDataPlane implements ServicePlane {
     const { rule, balancer } = listener;
     const nowMs = world.clock.monotonicMs();
     const refusedBackends: Backend[] = [];
-    const openedMs = this.#options.telemetry.tracer.nowMs();
+    const openedAtMs = this.#options.telemetry.tracer.nowMs();
     const counter = rule.isHostPort ? undefined : this.#counter;
     this.#connectionCount += 1;
     const port = clientPorts.first + (this.#connectionCount % clientPorts.count);
-    const trace = this.#options.hops.start(rule.service, openedMs, () => ({
+    const trace = this.#options.hops.start(rule.service, openedAtMs, () => ({
       protocol: target.protocol ?? 'TCP',
       isHostPort: rule.isHostPort,
       source: `${client}:${port}`,
@@ -102,7 +102,7 @@ export class SimulatedDataPlane implements ServicePlane {
       const backend = balancer.choose(rule, { client, nowMs, refusedBackends });
       if (backend === undefined) {
         trace?.giveUp();
-        counter?.add(rule.service, 'failed', openedMs);
+        counter?.add(rule.service, 'failed', openedAtMs);
         throw new ConnectError(refusedBackends.length === 0 ? 'refused' : 'reset', target);
       }
       const endpoint = { ...target, host: backend.host, port: backend.port };
@@ -110,7 +110,7 @@ export class SimulatedDataPlane implements ServicePlane {
       if (!permits(getConnection, trace)) {
         trace?.tried(backend, 'denied');
         trace?.giveUp();
-        counter?.add(rule.service, 'denied', openedMs);
+        counter?.add(rule.service, 'denied', openedAtMs);
         if (target.protocol === 'UDP') return neverRespond();
         throw new ConnectError('reset', target);
       }
@@ -121,7 +121,7 @@ export class SimulatedDataPlane implements ServicePlane {
       const server = serverAt(endpoint);
       trace?.tried(backend, server === undefined ? 'refused' : 'connected');
       if (server !== undefined) {
-        counter?.add(rule.service, 'succeeded', openedMs);
+        counter?.add(rule.service, 'succeeded', openedAtMs);
         balancer.markConnected(rule, client, backend, nowMs);
         spans.traceConnection(rule.service)?.(backend.name);
         if (trace === undefined) return server;

@@ -15,7 +15,7 @@ export type OutputPipes = Readonly<Record<'stdout' | 'stderr', Pipe>>;
  */
 export function createCommandStreams(
   stdin: Pick<Pipe, 'write' | 'end'>,
-  run: (output: OutputPipes, killer: AbortController) => Promise<number>,
+  run: (output: OutputPipes, abortController: AbortController) => Promise<number>,
 ): CommandStreams {
   const [stdout, stderr] = [new Pipe(), new Pipe()];
   const killer = new AbortController();

@@ -12,7 +12,7 @@ import { ConnectError, type HttpRequest, type Server } from '../network/contract
 import { type ContainerControl, nodeSize, type Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { interruptible, killable, findProgram, runProgram } from '../system/task.js';
+import { runInterruptible, runKillable, findProgram, runProgram } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { createCommandStreams, type OutputPipes } from './command-streams.js';
 import { ContainerLog } from './container-log.js';
@@ -20,7 +20,7 @@ import { type ContainerDependencies, containerEnv, createContainerSystem } from 
 import { CpuMeter } from './cpu-meter.js';
 import { Freezer } from './freezer.js';
 
-export const killedCode = 137;
+export const killedExitCode = 137;
 const startErrorCode = 128;
 const messageLengthMax = 4_096;
 const replayedLinesMax = 200;
@@ -44,7 +44,7 @@ export class Container implements ContainerControl {
   readonly freezer: Freezer;
   readonly ports = new Set<number>();
   readonly #dependencies: ContainerDependencies;
-  readonly #lifetime = new AbortController();
+  readonly #exitController = new AbortController();
   readonly #stdin: Pipe | Tty;
   readonly #attachedOutputs = new Set<OutputPipes>();
   readonly #task: Task;
@@ -53,7 +53,7 @@ export class Container implements ContainerControl {
   #lastSample: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
   #openRequests = 0;
   #onTerminate: (() => void) | undefined;
-  readonly exited = waitForAbort(this.#lifetime.signal);
+  readonly exited = waitForAbort(this.#exitController.signal);
 
   constructor(dependencies: ContainerDependencies) {
     const { node, sandbox, config } = dependencies;
@@ -88,7 +88,7 @@ export class Container implements ContainerControl {
       stdin: this.#stdin,
       stdout: (text) => this.#write('stdout', text),
       stderr: (text) => this.#write(config.tty ? 'stdout' : 'stderr', text),
-      signal: this.#lifetime.signal,
+      signal: this.#exitController.signal,
     };
   }
 
@@ -99,8 +99,8 @@ export class Container implements ContainerControl {
   /** Throws RuntimeError if the image lacks the program. */
   start(): void {
     const { image, config, node } = this.#dependencies;
-    const { ofImage, fromSpec } = commandOf(image, config);
-    const command = [...ofImage, ...fromSpec];
+    const { fromImage, fromSpec } = commandOf(image, config);
+    const command = [...fromImage, ...fromSpec];
     this.status = { ...this.status, state: 'CONTAINER_RUNNING', startedAtMs: node.world.clock.nowMs() };
     const message = this.#notFoundMessage(command);
     if (message !== undefined) {
@@ -114,7 +114,7 @@ export class Container implements ContainerControl {
   /** Sends SIGTERM, and SIGKILL after the grace period. */
   async stop(graceMs: number): Promise<void> {
     if (!this.isRunning) return;
-    const timer = this.#dependencies.node.world.timers.setTimeout(() => this.exit(killedCode), graceMs);
+    const timer = this.#dependencies.node.world.timers.setTimeout(() => this.exit(killedExitCode), graceMs);
     this.freezer.whenRunning(() => this.terminate());
     await this.exited;
     timer.cancel();
@@ -138,7 +138,7 @@ export class Container implements ContainerControl {
       ...details,
     };
     this.log.close();
-    this.#lifetime.abort();
+    this.#exitController.abort();
     this.freezer.setFrozen(false);
   }
 
@@ -154,8 +154,8 @@ export class Container implements ContainerControl {
 
   allocate(bytes: number): void {
     this.#memoryBytes += bytes;
-    const limit = Math.min(this.resources?.memoryLimitInBytes || nodeSize.memoryBytes, nodeSize.memoryBytes);
-    if (this.#memoryBytes > limit) this.exit(killedCode, { reason: 'OOMKilled' });
+    const limitBytes = Math.min(this.resources?.memoryLimitInBytes || nodeSize.memoryBytes, nodeSize.memoryBytes);
+    if (this.#memoryBytes > limitBytes) this.exit(killedExitCode, { reason: 'OOMKilled' });
   }
 
   work(cpuMs: number): void {
@@ -176,7 +176,7 @@ export class Container implements ContainerControl {
    * Returns a usage sample. The cumulative CPU time assumes that the current CPU rate has applied since the
    * last call.
    */
-  measure() {
+  sampleStats() {
     const { id, podSandboxId, startedAtMs } = this.status;
     const { world, tasks } = this.#task.system;
     const { name, cpuNanoCores, memoryBytes } = this.usage();
@@ -201,7 +201,7 @@ export class Container implements ContainerControl {
       try {
         return await server.http(request);
       } catch (error) {
-        throw isKill(error) || error instanceof ProgramError ? new ConnectError('reset', address) : error;
+        throw isAbortError(error) || error instanceof ProgramError ? new ConnectError('reset', address) : error;
       } finally {
         this.#openRequests -= 1;
       }
@@ -221,8 +221,8 @@ export class Container implements ContainerControl {
   exec(command: readonly string[], { tty }: { readonly tty: boolean }): CommandStreams {
     this.#assertCanExec(command);
     const stdin = tty ? new Tty() : new Pipe();
-    return createCommandStreams(stdin, ({ stdout, stderr }, killer) =>
-      this.#run(command, { stdin, stdout: stdout.write, stderr: (tty ? stdout : stderr).write }, killer),
+    return createCommandStreams(stdin, ({ stdout, stderr }, abortController) =>
+      this.#run(command, { stdin, stdout: stdout.write, stderr: (tty ? stdout : stderr).write }, abortController),
     );
   }
 
@@ -232,15 +232,15 @@ export class Container implements ContainerControl {
     const collectOutput = (text: string) => {
       result.output = (result.output + text).slice(0, messageLengthMax);
     };
-    const killer = new AbortController();
+    const abortController = new AbortController();
     const timer = this.#dependencies.node.world.timers.setTimeout(() => {
       result.timedOut = true;
-      killer.abort();
+      abortController.abort();
     }, timeoutMs);
     const exitCode = await this.#run(
       command,
       { stdin: Pipe.of(''), stdout: collectOutput, stderr: collectOutput },
-      killer,
+      abortController,
     );
     timer.cancel();
     return { exitCode, ...result };
@@ -251,21 +251,21 @@ export class Container implements ContainerControl {
     // A terminal stays open for the next client.
     const input =
       stdin instanceof Tty ? { write: (text: string) => stdin.write(text), end: () => {} } : stdin;
-    return createCommandStreams(input, async (output, killer) => {
+    return createCommandStreams(input, async (output, abortController) => {
       // Replays recent output, because a simulated program prints before `kubectl run -i` has attached.
       for (const { stream, text } of this.log.lines.slice(-replayedLinesMax))
         output[stream].write(`${text}\n`);
       output.stdout.write(this.log.unfinished);
       this.#attachedOutputs.add(output);
-      await Promise.race([this.exited, waitForAbort(killer.signal)]);
+      await Promise.race([this.exited, waitForAbort(abortController.signal)]);
       this.#attachedOutputs.delete(output);
       return this.status.exitCode;
     });
   }
 
-  #run(command: readonly string[], streams: Partial<Task>, killer: AbortController): Promise<number> {
-    return killable({ ...this.#task, ...streams }, killer, killedCode, (task) =>
-      interruptible(task, (child) => runProgram(child, command)),
+  #run(command: readonly string[], streams: Partial<Task>, abortController: AbortController): Promise<number> {
+    return runKillable({ ...this.#task, ...streams }, abortController, killedExitCode, (task) =>
+      runInterruptible(task, (child) => runProgram(child, command)),
     ).catch(exitCodeOf);
   }
 
@@ -287,11 +287,11 @@ export class Container implements ContainerControl {
   }
 }
 
-const isKill = (error: unknown) => error instanceof Error && error.name === 'AbortError';
+const isAbortError = (error: unknown) => error instanceof Error && error.name === 'AbortError';
 
 /** A ProgramError arrives here if it could not be printed because the output was full. */
 function exitCodeOf(error: unknown): number {
   if (error instanceof ProgramError) return error.exitCode;
-  if (isKill(error)) return killedCode;
+  if (isAbortError(error)) return killedExitCode;
   throw error;
 }

@@ -1,7 +1,7 @@
 import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import type { FaultActivity, FaultableNode, NodeFacts, NodeFault } from '@kubelab/component';
 import type { Target } from '../network/contract.js';
-import { type Container, killedCode } from './container.js';
+import { type Container, killedExitCode } from './container.js';
 import type { Machine } from './machine.js';
 
 interface ActiveFault extends NodeFault {
@@ -64,7 +64,7 @@ export class MachineFaults implements FaultableNode {
   }
 
   async crash(podUids: readonly string[]): Promise<void> {
-    for (const container of this.#runningContainers(podUids)) container.exit(killedCode);
+    for (const container of this.#runningContainers(podUids)) container.exit(killedExitCode);
   }
 
   get #ranges(): string[] {
@@ -86,10 +86,10 @@ export class MachineFaults implements FaultableNode {
       const isPeer = (host: string, peerPort?: number) =>
         peers?.some(({ range, port = peerPort }) => port === peerPort && rangeContains(range, host)) ?? true;
       const crossesBoundary = (ranges: readonly string[]) => {
-        const [leaves, isTargetInside] = [source, target.host].map((host) =>
+        const [isSourceInside, isTargetInside] = [source, target.host].map((host) =>
           ranges.some((range) => rangeContains(range, host)),
         );
-        return leaves !== isTargetInside && (leaves ? isPeer(target.host, target.port) : isPeer(source));
+        return isSourceInside !== isTargetInside && (isSourceInside ? isPeer(target.host, target.port) : isPeer(source));
       };
       return (
         pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crossesBoundary(this.#ranges)

@@ -1,6 +1,6 @@
 import {
   addressAt,
-  nextAddress,
+  nextFreeAddressIndex,
   type PodSandbox,
   type PodSandboxConfig,
   podFolder,
@@ -9,7 +9,7 @@ import {
 import type { World } from '@kubelab/world';
 import type { PodNetwork } from '../network/network.js';
 import { diskPath, removeTree, type TextDisk } from '../system/files.js';
-import { type Container, killedCode } from './container.js';
+import { type Container, killedExitCode } from './container.js';
 
 /** The exit code of a container that was running when its machine lost power. */
 const unknownCode = 255;
@@ -28,7 +28,7 @@ export class Machine {
   readonly containers = new Map<string, Container>();
   /** Notifies the current kubelet that a container has exited. */
   onExit: ((sandbox: PodSandbox) => void) | undefined;
-  #lastAddress = 1;
+  #lastAddressIndex = 1;
 
   constructor(world: World, network: PodNetwork, index: number) {
     this.world = world;
@@ -55,7 +55,7 @@ export class Machine {
   }
 
   removeContainer(id: string): void {
-    this.containers.get(id)?.exit(killedCode);
+    this.containers.get(id)?.exit(killedExitCode);
     this.containers.delete(id);
   }
 
@@ -82,11 +82,11 @@ export class Machine {
 
   #allocateAddress(): string {
     const used = new Set([...this.sandboxes.values()].map(({ ip }) => ip));
-    const index = nextAddress(this.podCidr, used, this.#lastAddress);
+    const index = nextFreeAddressIndex(this.podCidr, used, this.#lastAddressIndex);
     const address = index === undefined ? undefined : addressAt(this.podCidr, index);
     if (index === undefined || address === undefined)
       throw new RuntimeError(`no IP addresses available in range set: ${this.podCidr}`);
-    this.#lastAddress = index;
+    this.#lastAddressIndex = index;
     return address;
   }
 }

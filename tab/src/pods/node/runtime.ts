@@ -13,7 +13,7 @@ import type { Timers } from '@kubelab/world';
 import type { SimulatedImage } from '../images/catalogue.js';
 import { findImage, isPreloaded } from '../images/catalogue.js';
 import { diskPath } from '../system/files.js';
-import { Container, killedCode } from './container.js';
+import { Container, killedExitCode } from './container.js';
 import type { Machine } from './machine.js';
 
 /** Simulated durations of runtime operations, long enough for users to see the ContainerCreating status. */
@@ -40,7 +40,7 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async StopPodSandbox(id: string) {
-    for (const container of this.#machine.containersOf(id)) container.exit(killedCode);
+    for (const container of this.#machine.containersOf(id)) container.exit(killedExitCode);
   }
 
   async RemovePodSandbox(id: string) {
@@ -99,7 +99,7 @@ export class MachineRuntime implements SimulatedRuntime {
     return this.#machine
       .containersOf()
       .filter(({ isRunning }) => isRunning)
-      .map((container) => container.measure());
+      .map((container) => container.sampleStats());
   }
 
   async ContainerStatus(id: string) {

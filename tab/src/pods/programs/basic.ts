@@ -2,7 +2,7 @@
 
 import { calculate } from '../sh/arithmetic.js';
 import { testHolds } from '../sh/conditions.js';
-import { interact } from '../sh/interactive.js';
+import { runInteractiveShell } from '../sh/interactive.js';
 import { Interpreter } from '../sh/interpreter.js';
 import { assignVariable, type ShellOption, takeOptions } from '../sh/state.js';
 import type { Program } from '../system/contract.js';
@@ -12,7 +12,7 @@ import { readAllText } from '../system/pipe.js';
 import {
   requireContainer,
   waitForever,
-  killable,
+  runKillable,
   printLines,
   readFile,
   runProgram,
@@ -38,20 +38,20 @@ const sh: Program = async (task, args) => {
   const words = args.map((word, index) => (index === 0 && word === '--login' ? '-l' : word));
   const options = new Set<ShellOption>();
   const flags = takeOptions(words, options, 'cils');
-  const inline = flags.includes('c') ? words.shift() : undefined;
-  if (flags.includes('c') && inline === undefined) throw new ProgramError('-c requires an argument', 2);
-  const scriptPath = inline === undefined && !flags.includes('s') ? words[0] : undefined;
+  const inlineScript = flags.includes('c') ? words.shift() : undefined;
+  if (flags.includes('c') && inlineScript === undefined) throw new ProgramError('-c requires an argument', 2);
+  const scriptPath = inlineScript === undefined && !flags.includes('s') ? words[0] : undefined;
   // A shell never inherits IFS.
   task.env.delete('IFS');
-  if ((inline ?? scriptPath) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
-  const script = inline ?? (scriptPath === undefined ? await readAllText(task.stdin) : readFile(task, scriptPath));
-  const hasScriptName = (inline ?? scriptPath) !== undefined && words.length > 0;
+  if ((inlineScript ?? scriptPath) === undefined && task.stdin instanceof Tty) return runInteractiveShell(task, task.stdin);
+  const script = inlineScript ?? (scriptPath === undefined ? await readAllText(task.stdin) : readFile(task, scriptPath));
+  const hasScriptName = (inlineScript ?? scriptPath) !== undefined && words.length > 0;
   const [firstTask] = task.system.tasks;
-  const isInit = task.system.container !== undefined && firstTask === task;
+  const isInitProcess = task.system.container !== undefined && firstTask === task;
   const shell = new Interpreter({
     args: hasScriptName ? words : ['sh', ...words],
     options,
-    ...(isInit && { pid: 1 }),
+    ...(isInitProcess && { pid: 1 }),
   });
   return shell.runScript(task, script);
 };
@@ -131,9 +131,9 @@ const seq: Program = (task, args) => {
 };
 
 const timeout: Program = (task, [time, ...command]) => {
-  const killer = new AbortController();
-  const timer = task.system.world.timers.setTimeout(() => killer.abort(), parseDurationMs(time));
-  return killable(task, killer, terminatedCode, (child) => runProgram(child, command)).finally(() =>
+  const abortController = new AbortController();
+  const timer = task.system.world.timers.setTimeout(() => abortController.abort(), parseDurationMs(time));
+  return runKillable(task, abortController, terminatedCode, (child) => runProgram(child, command)).finally(() =>
     timer.cancel(),
   );
 };

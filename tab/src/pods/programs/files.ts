@@ -4,12 +4,12 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
-import { inputOf, pathOf, printLines, readFile } from '../system/task.js';
+import { readInputs, pathOf, printLines, readFile } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
 
 const cat: Program = async (task, args) => {
   const options = new Options(args, 'n');
-  const input = inputOf(task, options.positionals);
+  const input = readInputs(task, options.positionals);
   let lineNumber = 0;
   if (!options.has('n')) for await (const text of input) task.stdout(text);
   else for await (const line of linesOf(input)) task.stdout(`${String(++lineNumber).padStart(6)}\t${line}\n`);
@@ -34,7 +34,7 @@ function requirePath(task: Task, name: string): string {
 const ls: Program = (task, args) => {
   const options = new Options(args, 'l|n a|A h 1 d R r t L');
   const { files } = task.system;
-  const lineOf = (name: string, path: string) => {
+  const formatEntry = (name: string, path: string) => {
     const text = files.read(path);
     const details = `${text === undefined ? 'drwxr-xr-x' : '-rw-r--r--'} ${String(text?.length ?? 0).padStart(7)}`;
     return options.has('l') ? `${details} ${name}` : name;
@@ -51,7 +51,7 @@ const ls: Program = (task, args) => {
       : files.list(path)?.filter((entry) => options.has('a') || !entry.startsWith('.'));
     if (entries && names.length > 1) task.stdout(`${at > 0 ? '\n' : ''}${name}:\n`);
     if (options.has('r')) entries?.reverse();
-    printLines(task, entries?.map((entry) => lineOf(entry, `${path}/${entry}`)) ?? [lineOf(name, path)]);
+    printLines(task, entries?.map((entry) => formatEntry(entry, `${path}/${entry}`)) ?? [formatEntry(name, path)]);
   }
   return 0;
 };
@@ -101,8 +101,8 @@ const du: Program = (task, args) => {
 };
 
 const rmdir: Program = (task, names) => {
-  const nonEmpty = names.find((name) => task.system.files.list(requirePath(task, name))?.length !== 0);
-  if (nonEmpty !== undefined) throw new ProgramError(`'${nonEmpty}' is not an empty directory`);
+  const nonEmptyName = names.find((name) => task.system.files.list(requirePath(task, name))?.length !== 0);
+  if (nonEmptyName !== undefined) throw new ProgramError(`'${nonEmptyName}' is not an empty directory`);
   return rm(task, ['-r', ...names]);
 };
 
@@ -135,9 +135,9 @@ function copyOrMove(
     const top = pathOf(task, source);
     if (path.startsWith(`${top.replace(/\/$/, '')}/`))
       throw new ProgramError(`cannot copy '${source}' into itself`);
-    const isDeep = removesSource || options.has('r');
+    const isRecursive = removesSource || options.has('r');
     for (const subpath of files.walk(top))
-      if (isDeep && files.list(top + subpath)) files.makeFolder(path + subpath);
+      if (isRecursive && files.list(top + subpath)) files.makeFolder(path + subpath);
       else files.write(path + subpath, readFile(task, source + subpath));
     if (removesSource && path !== pathOf(task, source)) files.remove(pathOf(task, source));
   }

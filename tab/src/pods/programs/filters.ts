@@ -8,7 +8,7 @@ import { checkLength, ProgramError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
-import { inputOf, printLines } from '../system/task.js';
+import { readInputs, printLines } from '../system/task.js';
 import { readAllLines } from './text.js';
 
 const characterClasses = new Map(
@@ -96,7 +96,7 @@ const diff: Program = async (task, args) => {
   const options = new Options(args, 'u q');
   const [first, second] = options.positionals;
   if (first === undefined || second === undefined) throw new ProgramError('specify two files', 2);
-  const read = (name: string) => readAllText(inputOf(task, [name]));
+  const read = (name: string) => readAllText(readInputs(task, [name]));
   const lines = unifiedHunks({ before: await read(first), after: await read(second) });
   if (lines.length === 0) return 0;
   printLines(
@@ -113,7 +113,7 @@ const envsubst: Program = async (task, [shellFormat]) => {
   return 0;
 };
 
-const lineFilter =
+const createLineFilter =
   (transform: (lines: string[]) => string[]): Program =>
   async (task, args) =>
     printLines(task, transform(await readAllLines(task, new Options(args, '').positionals)));
@@ -122,7 +122,7 @@ const createChecksumProgram =
   (hash: (bytes: Uint8Array) => Uint8Array): Program =>
   async (task, args) => {
     for (const name of args.length > 0 ? args : ['-']) {
-      const sum = hash(Buffer.from(await readAllText(inputOf(task, [name]))));
+      const sum = hash(Buffer.from(await readAllText(readInputs(task, [name]))));
       task.stdout(`${Buffer.from(sum).toString('hex')}  ${name}\n`);
     }
     return 0;
@@ -134,8 +134,8 @@ export const filterPrograms: Readonly<Record<string, Program>> = {
   paste,
   diff,
   envsubst,
-  tac: lineFilter((lines) => lines.reverse()),
-  rev: lineFilter((lines) => lines.map((line) => [...line].reverse().join(''))),
+  tac: createLineFilter((lines) => lines.reverse()),
+  rev: createLineFilter((lines) => lines.map((line) => [...line].reverse().join(''))),
   md5sum: createChecksumProgram(md5),
   sha256sum: createChecksumProgram(sha256),
 };

@@ -2,8 +2,8 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
-import { compilePosix, compileRe2, literalPattern, translateRegex } from '../system/regex.js';
-import { inputOf, pathOf, printLines } from '../system/task.js';
+import { compilePosix, compileRe2, escapeRegex, translateRegex } from '../system/regex.js';
+import { readInputs, pathOf, printLines } from '../system/task.js';
 
 const contextLinesMax = 1_000;
 /** In this notation, `|` separates aliases, and `=` marks an option that takes a value. */
@@ -14,7 +14,7 @@ function patternOf(options: Options) {
   const patterns = options.has('e') ? options.all('e') : options.positionals.splice(0, 1);
   if (patterns.length === 0) throw new ProgramError('specify a pattern', 2);
   const sources = patterns.map((text) => {
-    if (options.has('F')) return literalPattern(text);
+    if (options.has('F')) return escapeRegex(text);
     if (options.has('P')) return text;
     return translateRegex(text, { program: 'grep', isExtended: options.has('E') }).source;
   });
@@ -28,7 +28,7 @@ function patternOf(options: Options) {
  * Returns a function that takes each line, and prints the matches with their context. That function returns
  * how many lines of trailing context remain to be printed.
  */
-function createPrinter(task: Task, options: Options, label: readonly string[]) {
+function createPrinter(task: Task, options: Options, prefixParts: readonly string[]) {
   const contextSize = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
   const leadingContext: string[] = [];
   let lineNumber = 0;
@@ -37,7 +37,7 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
   return (texts: readonly string[], isMatch: boolean) => {
     lineNumber += 1;
     const outputLines = texts.map((text) =>
-      [...label, ...(options.has('n') ? [lineNumber] : []), text].join(isMatch ? ':' : '-'),
+      [...prefixParts, ...(options.has('n') ? [lineNumber] : []), text].join(isMatch ? ':' : '-'),
     );
     if (isMatch || afterContextLeft > 0) {
       if (
@@ -73,23 +73,23 @@ export const grep: Program = async (task, args) => {
   const stopsAtFirstMatch = options.has('q') || options.has('l');
   const matchesMax = stopsAtFirstMatch ? 1 : options.number('m', Number.POSITIVE_INFINITY);
   const showsNames = (fileNames.length > 1 || options.has('H') || options.has('r')) && !options.has('h');
-  const search = async (name: string, label: readonly string[]) => {
-    const print = stopsAtFirstMatch || options.has('c') ? () => 0 : createPrinter(task, options, label);
-    let matches = 0;
-    for await (const line of linesOf(inputOf(task, [name]))) {
-      const isMatch = matches < matchesMax && pattern.test(line) !== options.has('v');
-      matches += Number(isMatch);
+  const search = async (name: string, prefixParts: readonly string[]) => {
+    const print = stopsAtFirstMatch || options.has('c') ? () => 0 : createPrinter(task, options, prefixParts);
+    let matchCount = 0;
+    for await (const line of linesOf(readInputs(task, [name]))) {
+      const isMatch = matchCount < matchesMax && pattern.test(line) !== options.has('v');
+      matchCount += Number(isMatch);
       const texts = options.has('o') ? pattern.findAll(line, -1).filter(Boolean) : [line];
-      if (print(texts, isMatch) <= 0 && matches >= matchesMax) break;
+      if (print(texts, isMatch) <= 0 && matchCount >= matchesMax) break;
     }
-    return matches;
+    return matchCount;
   };
   let exitCode = 1;
   for (const name of fileNames) {
-    const label = showsNames ? [name] : [];
-    const matches = await search(name, label);
-    if (options.has('c')) printLines(task, [[...label, matches].join(':')]);
-    if (matches > 0) exitCode = printLines(task, options.has('l') ? [name] : []);
+    const prefixParts = showsNames ? [name] : [];
+    const matchCount = await search(name, prefixParts);
+    if (options.has('c')) printLines(task, [[...prefixParts, matchCount].join(':')]);
+    if (matchCount > 0) exitCode = printLines(task, options.has('l') ? [name] : []);
   }
   return exitCode;
 };

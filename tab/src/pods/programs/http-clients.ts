@@ -5,7 +5,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
-import { inputOf, pathOf } from '../system/task.js';
+import { readInputs, pathOf } from '../system/task.js';
 
 /** Much shorter than in the real curl and wget, which wait for minutes. */
 const timeoutSecondsDefault = 10;
@@ -124,7 +124,7 @@ const curl: Program = async (task, args) => {
   const data = options.text('d');
   const response = await (options.has('L') ? fetchWithRedirects : fetchUrl)(task, {
     url: options.positionals[0],
-    body: data?.startsWith('@') ? await readAllText(inputOf(task, [data.slice(1)])) : data,
+    body: data?.startsWith('@') ? await readAllText(readInputs(task, [data.slice(1)])) : data,
     timeoutMs,
     userAgent: options.text('A') ?? 'curl/8',
     method,

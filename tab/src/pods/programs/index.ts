@@ -5,7 +5,7 @@ import { filePrograms } from './files.js';
 import { filterPrograms } from './filters.js';
 import { httpClients } from './http-clients.js';
 import { jq, yq } from './jq.js';
-import { machineFacts } from './machine-facts.js';
+import { systemInfoPrograms } from './machine-facts.js';
 import { networkTools } from './network-tools.js';
 import { openssl } from './openssl/openssl.js';
 import { runners } from './runners.js';
@@ -21,7 +21,7 @@ export const commonPrograms: Readonly<Record<string, Program>> = {
   ...networkTools,
   ...filterPrograms,
   ...runners,
-  ...machineFacts,
+  ...systemInfoPrograms,
   awk,
   sed,
   jq,

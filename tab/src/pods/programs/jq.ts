@@ -7,7 +7,7 @@ import type { Task } from '../system/contract.js';
 import { checkLength, ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
-import { inputOf, pathOf } from '../system/task.js';
+import { readInputs, pathOf } from '../system/task.js';
 import { jqBinary } from './jq-binary.adapter.js';
 
 declare const WebAssembly: {
@@ -61,7 +61,7 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(otherArgs, jqOptions);
   const [filter = '.', ...fileNames] = options.positionals;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
-  const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, fileNames));
+  const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(readInputs(task, fileNames));
   const { lines, exitCode } = await runJq(task, filter, { input, flags });
   // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
   const isRaw = options.has('r') || options.has('j');
@@ -81,7 +81,7 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
   const [filter = '.', ...fileNames] =
     files.read(pathOf(task, firstWord)) === undefined ? options.positionals : ['.', ...options.positionals];
   if (options.has('i') && fileNames.length !== 1) throw new ProgramError('-i takes exactly one file');
-  const documents = (await readAllText(inputOf(task, fileNames)))
+  const documents = (await readAllText(readInputs(task, fileNames)))
     .split(/^---\s*$/m)
     .filter((text) => text.trim() !== '');
   const isJson = options.text('o')?.includes('j') === true;

@@ -130,7 +130,7 @@ const packageManager: Program = (task, args) => {
   );
 };
 
-export const machineFacts: Readonly<Record<string, Program>> = {
+export const systemInfoPrograms: Readonly<Record<string, Program>> = {
   id,
   whoami: (task) => id(task, ['-un']),
   uname,

@@ -35,7 +35,7 @@ export const printf: Program = (task, args) => {
  */
 function createArgumentReader(values: string[]): FormatArguments {
   return {
-    literal: (text) => unescaped(text),
+    convertLiteral: (text) => unescaped(text),
     nextText: (letter) => {
       const text = values.shift() ?? '';
       if (letter === 'b') return unescaped(text, 'argument');

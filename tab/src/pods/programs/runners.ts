@@ -55,11 +55,11 @@ function splitIntoBatches(input: string, options: Options): string[][] {
 const xargs: Program = async (task, args) => {
   const options = new Options(args, 'r|no-run-if-empty t i 0 n= L= I= d= P=', { endAtWord: true });
   const words = options.positionals.length > 0 ? options.positionals : ['echo'];
-  const marker = options.has('i') ? '{}' : options.text('I');
+  const placeholder = options.has('i') ? '{}' : options.text('I');
   let exitCode = 0;
   for (const batch of splitIntoBatches(await readAllText(task.stdin), options)) {
-    const command = marker
-      ? words.map((word) => word.split(marker).join(batch.join(' ')))
+    const command = placeholder
+      ? words.map((word) => word.split(placeholder).join(batch.join(' ')))
       : [...words, ...batch];
     if (options.has('t')) task.stderr(`${command.join(' ')}\n`);
     if ((await runProgram({ ...task, stdin: Pipe.of('') }, command)) !== 0) exitCode = failedCommandCode;

@@ -4,13 +4,13 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { linesOf, readAllText } from '../system/pipe.js';
-import { inputOf, pathOf, printLines, sleep } from '../system/task.js';
+import { readInputs, pathOf, printLines, sleep } from '../system/task.js';
 import { grep } from './grep.js';
 
 const followPollMs = 1_000;
 
 export async function readAllLines(task: Task, names: readonly string[]): Promise<string[]> {
-  const text = await readAllText(inputOf(task, names));
+  const text = await readAllText(readInputs(task, names));
   return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }
 
@@ -21,12 +21,12 @@ const withCount = (args: readonly string[]) =>
 const head: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n|lines= c=');
   if (options.has('c')) {
-    task.stdout((await readAllText(inputOf(task, options.positionals))).slice(0, options.number('c', 0)));
+    task.stdout((await readAllText(readInputs(task, options.positionals))).slice(0, options.number('c', 0)));
     return 0;
   }
   let remainingLines = options.number('n', 10);
   if (remainingLines < 0) return printLines(task, (await readAllLines(task, options.positionals)).slice(0, remainingLines));
-  for await (const line of linesOf(inputOf(task, options.positionals))) {
+  for await (const line of linesOf(readInputs(task, options.positionals))) {
     if (remainingLines > 0) printLines(task, [line]);
     remainingLines -= 1;
     if (remainingLines <= 0) break;
@@ -55,7 +55,7 @@ const tail: Program = async (task, args) => {
 
 const wc: Program = async (task, args) => {
   const options = new Options(args, 'l w c');
-  const text = await readAllText(inputOf(task, options.positionals));
+  const text = await readAllText(readInputs(task, options.positionals));
   const counts = Object.entries({
     l: text.split('\n').length - 1,
     w: text.match(/\S+/g)?.length ?? 0,
@@ -123,7 +123,7 @@ const cut: Program = async (task, args) => {
     const [first, last = first] = range.replace(/^-/, '1-').split('-');
     return { first: parseNumber(first), last: last === '' ? Number.POSITIVE_INFINITY : parseNumber(last) };
   });
-  for await (const line of linesOf(inputOf(task, options.positionals))) {
+  for await (const line of linesOf(readInputs(task, options.positionals))) {
     const fields = line
       .split(delimiter)
       .filter((_, at) => ranges.some(({ first, last }) => first <= at + 1 && at < last));
@@ -134,7 +134,7 @@ const cut: Program = async (task, args) => {
 
 const base64: Program = async (task, args) => {
   const options = new Options(args, 'd|D|decode w|wrap=');
-  const text = await readAllText(inputOf(task, options.positionals));
+  const text = await readAllText(readInputs(task, options.positionals));
   if (!options.has('d')) return printLines(task, [Buffer.from(text).toString('base64')]);
   if (/[^A-Za-z\d+/=\s]/.test(text)) throw new ProgramError('invalid input');
   task.stdout(Buffer.from(text, 'base64').toString());

@@ -53,7 +53,7 @@ export function parseInteger(text: string): bigint | undefined {
   return sign === '-' ? -magnitude : magnitude;
 }
 
-function integerOperand(text: string): bigint {
+function parseOperand(text: string): bigint {
   const value = parseInteger(text.trim() || '0');
   if (value === undefined) throw new UnsupportedError(`'${text}' in arithmetic, which is not an integer`);
   return BigInt.asIntN(64, value);
@@ -133,7 +133,7 @@ class Parser {
     if (!(prefix === undefined ? /^\w/ : variableName).test(token)) throw this.#unexpected();
     this.#tokens.shift();
     if (!variableName.test(token)) {
-      const value = integerOperand(token);
+      const value = parseOperand(token);
       return () => value;
     }
     const stepOperator = prefix ?? this.#take(['++', '--']);
@@ -146,7 +146,7 @@ class Parser {
   }
 
   #readVariable(name: string): bigint {
-    return integerOperand(this.#variables.get(name));
+    return parseOperand(this.#variables.get(name));
   }
 
   #writeVariable(name: string, value: bigint): bigint {

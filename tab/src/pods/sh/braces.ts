@@ -10,8 +10,8 @@ export function checkArgumentCount(count: number): void {
 }
 
 export function expandBraces(word: Word): Word[] {
-  const outline = word.map((part) => plainText(part) ?? '_').join('');
-  if (!/^[^{]*\{/.test(outline) || !/,|\.\./.test(outline) || !outline.includes('}')) return [word];
+  const maskedText = word.map((part) => plainText(part) ?? '_').join('');
+  if (!/^[^{]*\{/.test(maskedText) || !/,|\.\./.test(maskedText) || !maskedText.includes('}')) return [word];
   // Each brace and comma becomes a part of its own.
   const parts = word.flatMap(
     (part) =>

@@ -1,7 +1,7 @@
 // The conditions of `test`, `[` and `[[ ]]`.
 import type { Task } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
-import { compilePosix, literalPattern, translateRegex } from '../system/regex.js';
+import { compilePosix, escapeRegex, translateRegex } from '../system/regex.js';
 import { pathOf } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
 import { type Expansions, expandArithmetic, expandPattern, expandPieces, expandText } from './expand.js';
@@ -39,10 +39,10 @@ export function testHolds(task: Task, args: readonly string[]): boolean {
 
 function evaluateBinaryTest(left: string, operator: string, right: string): boolean {
   if (operator.endsWith('=')) return (left === right) !== (operator === '!=');
-  return integerComparison(operator)(parseDecimal(left), parseDecimal(right));
+  return requireComparison(operator)(parseDecimal(left), parseDecimal(right));
 }
 
-function integerComparison(operator: string): (left: bigint, right: bigint) => boolean {
+function requireComparison(operator: string): (left: bigint, right: bigint) => boolean {
   const comparison = integerComparisons.get(operator);
   if (comparison === undefined) throw new UnsupportedError(`the test operator ${operator}`);
   return comparison;
@@ -102,7 +102,7 @@ async function evaluateComparison(
   shell: Expansions,
 ): Promise<boolean> {
   if (operator.startsWith('-')) {
-    const compare = integerComparison(operator);
+    const compare = requireComparison(operator);
     return compare(await expandArithmetic(left, shell), await expandArithmetic(right, shell));
   }
   const text = await expandText(left, shell);
@@ -113,11 +113,11 @@ async function evaluateComparison(
   }
   let regex = '';
   for (const piece of await expandPieces(right, shell)) {
-    const isQuoted = piece.kind === 'quoted' && literalPattern(piece.text) !== piece.text;
-    if (isQuoted && /(?<!\\)\[[^\]]*$/.test(regex)) {
+    const needsEscaping = piece.kind === 'quoted' && escapeRegex(piece.text) !== piece.text;
+    if (needsEscaping && /(?<!\\)\[[^\]]*$/.test(regex)) {
       throw new UnsupportedError('quoting inside a bracket expression after =~');
     }
-    regex += isQuoted ? literalPattern(piece.text) : piece.text;
+    regex += needsEscaping ? escapeRegex(piece.text) : piece.text;
   }
   return compilePosix(translateRegex(regex, { program: 'grep', isExtended: true }).source).test(text);
 }

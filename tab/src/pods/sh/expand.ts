@@ -19,9 +19,9 @@ export interface Expansions {
   readonly set: (name: string, value: string) => void;
   readonly matchPaths: (pattern: string) => string[];
   /** Runs `$(...)`, and returns its output. */
-  readonly output: (command: Command) => Promise<string>;
+  readonly captureOutput: (command: Command) => Promise<string>;
   /** Runs `<(...)`, and returns the path of a temporary file with its output. */
-  readonly outputFile: (command: Command) => Promise<string>;
+  readonly captureToFile: (command: Command) => Promise<string>;
 }
 
 type VariablePart = Extract<Part, { kind: 'variable' }>;
@@ -52,10 +52,10 @@ export async function expandArithmetic(word: Word, shell: Expansions): Promise<b
 export async function expandFields(words: readonly Word[], shell: Expansions): Promise<string[]> {
   const fields: string[] = [];
   let totalText = '';
-  for (const original of words) {
-    const variants = expandBraces(original);
+  for (const originalWord of words) {
+    const variants = expandBraces(originalWord);
     for (const variant of variants) {
-      const word = expandTilde(variant, homeFolder(shell), { inValue: variant === original });
+      const word = expandTilde(variant, homeFolder(shell), { inValue: variant === originalWord });
       const pieces = await expandPieces(word, shell);
       totalText = checkLength(totalText + joinPieces(pieces));
       const separators = shell.get('IFS') ?? defaultSeparators;
@@ -106,11 +106,11 @@ async function expandPart(part: Part, shell: Expansions): Promise<Piece[]> {
         ? expandArguments(part, shell)
         : expandVariable(part, shell);
     case 'outputFile':
-      return toPieces(part, await shell.outputFile(part.command));
+      return toPieces(part, await shell.captureToFile(part.command));
     case 'output':
       return toPieces(
         part,
-        (await shell.output(part.command)).replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''),
+        (await shell.captureOutput(part.command)).replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''),
       );
     case 'arithmetic':
       return toPieces(part, String(await expandArithmetic(part.expression, shell)));

@@ -1,14 +1,14 @@
 import type { Task } from '../system/contract.js';
 import { checkLength } from '../system/errors.js';
 import { linesOf } from '../system/pipe.js';
-import { interruptible, pathOf, unlessKilled } from '../system/task.js';
+import { runInterruptible, pathOf, unlessKilled } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { Interpreter } from './interpreter.js';
 import { Jobs } from './jobs.js';
 import { isIncomplete } from './parse.js';
 
 /** Prompts for commands and runs them, until `exit` or Ctrl+D. */
-export async function interact(task: Task, tty: Tty): Promise<number> {
+export async function runInteractiveShell(task: Task, tty: Tty): Promise<number> {
   const shell = new Interpreter({ jobs: new Jobs(task.signal) });
   const { state } = shell;
   const runNextCommand = async (child: Task) => {
@@ -16,10 +16,10 @@ export async function interact(task: Task, tty: Tty): Promise<number> {
     const { done, value: line } = await linesOf(tty).next();
     if (!done && line.trim() !== '') return shell.runScript(child, await readContinuationLines(child, line));
     shell.hasExited = done === true;
-    return state.lastCode;
+    return state.lastExitCode;
   };
-  while (!shell.hasExited) state.lastCode = await interruptible(task, runNextCommand);
-  return state.lastCode;
+  while (!shell.hasExited) state.lastExitCode = await runInterruptible(task, runNextCommand);
+  return state.lastExitCode;
 }
 
 /** On a terminal, prompts for further lines until the command is complete. */

@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { requireContainer, exitCodeIfKilled, fork, killable, runProgram, sleep } from '../system/task.js';
+import { requireContainer, exitCodeIfKilled, fork, runKillable, runProgram, sleep } from '../system/task.js';
 import { matchesWildcards, matchingPaths } from '../system/wildcards.js';
 import { expandBraces } from './braces.js';
 import type { RunningShell } from './builtins/contract.js';
@@ -60,7 +60,7 @@ export class Interpreter implements RunningShell {
   #conditionDepth = 0;
   #callDepth = 0;
   #substitutions = 0;
-  #outputFiles = 0;
+  #outputFileCount = 0;
   /** The aliases that are running, and so are not expanded again. */
   #activeAliases = new Set<string>();
 
@@ -135,7 +135,7 @@ export class Interpreter implements RunningShell {
   async #run(task: Task, command: Command): Promise<number> {
     task.signal.throwIfAborted();
     const code = await this.#dispatch(task, command);
-    this.state.lastCode = code;
+    this.state.lastExitCode = code;
     return errexitKinds.includes(command.kind) ? this.#exitIfFailed(code) : code;
   }
 
@@ -185,7 +185,7 @@ export class Interpreter implements RunningShell {
         );
       case 'while':
       case 'until':
-        return this.#loop(
+        return this.#runLoop(
           task,
           command.body,
           async () => (await this.#runCondition(task, command.condition)) === (command.kind === 'while'),
@@ -194,7 +194,7 @@ export class Interpreter implements RunningShell {
         return this.#runCountingLoop(task, command);
       case 'for': {
         const values = await expandFields(command.words, this.#createExpansions(task));
-        return this.#loop(task, command.body, async () => {
+        return this.#runLoop(task, command.body, async () => {
           const value = values.shift();
           if (value !== undefined) setDefinition(task.env, command.name, value);
           return value !== undefined;
@@ -247,7 +247,7 @@ export class Interpreter implements RunningShell {
       task.stderr(`+ ${[...traced, name ?? [], ...args].flat().join(' ')}\n`);
     if (name === undefined || redirectedTask === undefined) {
       if ((await this.#redirect(task, redirects)) === undefined) return 1;
-      return this.#substitutions > substitutionsBefore ? this.state.lastCode : 0;
+      return this.#substitutions > substitutionsBefore ? this.state.lastExitCode : 0;
     }
     const mayBeAlias = commandWords[0]?.length === 1 && plainText(commandWords[0][0]) === name;
     const execution =
@@ -308,7 +308,7 @@ export class Interpreter implements RunningShell {
       if (link === rest.at(-1)) return this.#run(task, link.command);
       hasSucceeded = await this.#runCondition(task, link.command);
     }
-    return this.state.lastCode;
+    return this.state.lastExitCode;
   }
 
   /** A command that writes after its reader has exited is killed, as by SIGPIPE. */
@@ -316,17 +316,17 @@ export class Interpreter implements RunningShell {
     const stages = commands.map((command) => ({
       command,
       output: new Pipe(),
-      killer: new AbortController(),
+      abortController: new AbortController(),
     }));
-    const stageRuns = stages.map(({ command, output, killer }, index) => {
+    const stageRuns = stages.map(({ command, output, abortController }, index) => {
       const reader = stages[index + 1];
       const toReader = (text: string) =>
-        reader?.killer.signal.aborted ? killer.abort() : output.write(text);
+        reader?.abortController.signal.aborted ? abortController.abort() : output.write(text);
       const streams = {
         stdin: stages[index - 1]?.output ?? task.stdin,
         stdout: reader === undefined ? task.stdout : toReader,
       };
-      return killable({ ...task, ...streams }, killer, brokenPipeCode, (stage) =>
+      return runKillable({ ...task, ...streams }, abortController, brokenPipeCode, (stage) =>
         this.#subshell(stage, command),
       ).finally(() => output.end());
     });
@@ -348,14 +348,14 @@ export class Interpreter implements RunningShell {
 
   async #runCountingLoop(task: Task, { start, condition, step, body }: CountingLoop): Promise<number> {
     let update = start;
-    return this.#loop(task, body, async () => {
+    return this.#runLoop(task, body, async () => {
       await expandArithmetic(update, this.#createExpansions(task));
       update = step;
       return (await expandArithmetic(condition, this.#createExpansions(task))) !== 0n;
     });
   }
 
-  async #loop(task: Task, body: Command, shouldContinue: () => Promise<boolean>): Promise<number> {
+  async #runLoop(task: Task, body: Command, shouldContinue: () => Promise<boolean>): Promise<number> {
     const { world, container } = task.system;
     let code = 0;
     for (;;) {
@@ -369,7 +369,7 @@ export class Interpreter implements RunningShell {
         if (error.argument > 1) throw new Jump(error.kind, error.argument - 1);
         if (error.kind === 'break') return 0;
         code = 0;
-        this.state.lastCode = 0;
+        this.state.lastExitCode = 0;
       } finally {
         this.state.loopDepth -= 1;
       }
@@ -389,15 +389,15 @@ export class Interpreter implements RunningShell {
       get: (name) => readVariable(task, state, name),
       set: (name, value) => setDefinition(task.env, name, value),
       matchPaths: (pattern) => matchingPaths(task, pattern),
-      output: async (command) => {
+      captureOutput: async (command) => {
         const { text, code } = await this.#captureOutput(task, command);
         this.#substitutions += 1;
-        state.lastCode = code;
+        state.lastExitCode = code;
         return text;
       },
-      outputFile: async (command) => {
+      captureToFile: async (command) => {
         const { text } = await this.#captureOutput(task, command);
-        const path = `/dev/fd/${63 - (this.#outputFiles++ % outputFilesMax)}`;
+        const path = `/dev/fd/${63 - (this.#outputFileCount++ % outputFilesMax)}`;
         task.system.files.write(path, text);
         return path;
       },
@@ -420,9 +420,9 @@ async function expandCommand(words: readonly Word[], expansions: Expansions): Pr
   if (name !== 'export' && name !== 'local') return expandFields(words, expansions);
   const fields: string[] = [];
   for (const word of words) {
-    const isWhole = isAssignment(word) && expandBraces(word).length === 1;
+    const skipsSplitting = isAssignment(word) && expandBraces(word).length === 1;
     fields.push(
-      ...(isWhole ? [await expandAssignment(word, expansions)] : await expandFields([word], expansions)),
+      ...(skipsSplitting ? [await expandAssignment(word, expansions)] : await expandFields([word], expansions)),
     );
   }
   return fields;

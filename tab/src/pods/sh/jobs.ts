@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { exitCodeIfKilled, killable, terminatedCode } from '../system/task.js';
+import { exitCodeIfKilled, runKillable, terminatedCode } from '../system/task.js';
 
 const jobsMax = 64;
 const firstPid = 1_000;
@@ -32,7 +32,7 @@ export class Jobs {
   }
 
   /** Returns the jobs of a subshell, which can list and kill those of its parent, but not wait for them. */
-  inherited(): Jobs {
+  forSubshell(): Jobs {
     const runningJobs = this.runningJobs.map((job) => ({ ...job, exited: Promise.resolve(0) }));
     return Object.assign(new Jobs(), { runningJobs, lastPid: this.lastPid });
   }
@@ -41,7 +41,7 @@ export class Jobs {
     if (this.runningJobs.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
     const killer = new AbortController();
-    const exited = killable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
+    const exited = runKillable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
       .catch(exitCodeIfKilled(signal, terminatedCode))
       .finally(() => {
         this.runningJobs = this.runningJobs.filter((other) => other !== job);

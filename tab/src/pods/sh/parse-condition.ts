@@ -5,20 +5,20 @@ import { type Condition, type Part, unquotedText, type Word } from './syntax.js'
 
 /** Parses the inside of `[[ ... ]]`, including the closing brackets. */
 export function parseCondition(source: Source, wordParser: WordParser): Condition {
-  const joined = (kind: '&&' | '||', operand: () => Condition): Condition => {
-    const operands = [operand()];
-    while (source.acceptToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(operand());
+  const parseChain = (kind: '&&' | '||', parseOperand: () => Condition): Condition => {
+    const operands = [parseOperand()];
+    while (source.acceptToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(parseOperand());
     return { kind, operands };
   };
-  const parseOr = (): Condition => joined('||', () => joined('&&', primary));
+  const parseOr = (): Condition => parseChain('||', () => parseChain('&&', primary));
   const operand = (): Word => {
     if (source.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
     return wordParser.parseWord();
   };
   const primary = (): Condition => {
-    if (source.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: source.nested(primary) };
+    if (source.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: source.parseNested(primary) };
     if (source.acceptToken(/\(/y)) {
-      const inner = source.nested(parseOr);
+      const inner = source.parseNested(parseOr);
       source.expect(')');
       return inner;
     }

@@ -125,8 +125,8 @@ export class WordParser {
     const source = this.#source;
     if (!source.sees(/[`$]/y)) return undefined;
     source.refuse(unsupportedExpansions);
-    const opening = source.take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!-])/y);
-    switch (opening) {
+    const openingToken = source.take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!-])/y);
+    switch (openingToken) {
       case undefined:
         return undefined;
       case '`': {
@@ -139,14 +139,14 @@ export class WordParser {
       case '$((':
         return { kind: 'arithmetic', isQuoted, expression: this.parseArithmetic(this.readArithmeticText()) };
       case '${':
-        return source.nested(() => this.#parseBracedVariable(isQuoted));
+        return source.parseNested(() => this.#parseBracedVariable(isQuoted));
       default:
-        return { kind: 'variable', isQuoted, name: opening.slice(1), hasBraces: false };
+        return { kind: 'variable', isQuoted, name: openingToken.slice(1), hasBraces: false };
     }
   }
 
   #substitution(): Command {
-    return this.#source.nested(this.#commandParsers.substitution);
+    return this.#source.parseNested(this.#commandParsers.substitution);
   }
 
   #parseBracedVariable(isQuoted: boolean): Part {
@@ -154,7 +154,7 @@ export class WordParser {
     const isLength = source.accept(/#(?=\w)/y);
     const name = source.take(/[A-Za-z_]\w*|\d+|[?#@*$!-]/y);
     if (name === undefined) throw this.#badSubstitutionError();
-    const modifier: Modifier | undefined = isLength ? { kind: 'length' } : this.#modifier(isQuoted);
+    const modifier: Modifier | undefined = isLength ? { kind: 'length' } : this.#parseModifier(isQuoted);
     if (!source.accept(/\}/y)) throw this.#badSubstitutionError();
     return { kind: 'variable', isQuoted, name, hasBraces: true, ...(modifier && { modifier }) };
   }
@@ -164,7 +164,7 @@ export class WordParser {
     return rest === undefined ? this.#source.unexpected('}') : new UnsupportedError(`'${rest}' in \${...}`);
   }
 
-  #modifier(isQuoted: boolean): Modifier | undefined {
+  #parseModifier(isQuoted: boolean): Modifier | undefined {
     const source = this.#source;
     const operator = source.take(/:?[-+=?]|##?|%%?|\/\/?|:(?!\})/y);
     if (operator === undefined) return undefined;

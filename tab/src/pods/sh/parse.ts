@@ -12,15 +12,15 @@ import {
   type Word,
 } from './syntax.js';
 
-const keyword = (words: string) => new RegExp(`(${words})(?![^\\s;&|()<>])`, 'y');
+const keywordPattern = (words: string) => new RegExp(`(${words})(?![^\\s;&|()<>])`, 'y');
 const endOfList = /$|\)|;[;&]|(esac|then|elif|else|fi|do|done|\})(?![^\s;&|()<>])/y;
-const compoundKeyword = keyword('if|while|until|for|case|\\{|\\[\\[');
+const compoundKeyword = keywordPattern('if|while|until|for|case|\\{|\\[\\[');
 const allArguments: Word = [{ kind: 'variable', name: '@', isQuoted: true, hasBraces: false }];
 const emptyList: Command = { kind: 'list', commands: [] };
 
 const unsupportedCommands: readonly UnsupportedSyntax[] = [
-  [keyword('select'), 'select'],
-  [keyword('coproc'), 'coproc'],
+  [keywordPattern('select'), 'select'],
+  [keywordPattern('coproc'), 'coproc'],
   [/time +([({]|(if|while|until|for|case) )/y, 'time before a compound command'],
 ];
 const unsupportedAssignments: readonly UnsupportedSyntax[] = [
@@ -127,7 +127,7 @@ class Parser {
 
   #pipeline(): Command {
     const source = this.#source;
-    if (source.acceptToken(keyword('!'))) return { kind: 'not', command: source.nested(() => this.#pipeline()) };
+    if (source.acceptToken(keywordPattern('!'))) return { kind: 'not', command: source.parseNested(() => this.#pipeline()) };
     const first = this.#parseCommand();
     const commands = [first];
     while (source.acceptToken(/\|(?!\|)/y)) {
@@ -142,7 +142,7 @@ class Parser {
     const source = this.#source;
     source.skipBlanks();
     source.refuse(unsupportedCommands);
-    if (source.sees(endOfList) || source.sees(keyword('in|!|\\]\\]'))) throw source.unexpected();
+    if (source.sees(endOfList) || source.sees(keywordPattern('in|!|\\]\\]'))) throw source.unexpected();
     const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
     if (functionHeader !== undefined) return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
     return this.#redirectedCompound() ?? this.#simple();
@@ -173,7 +173,7 @@ class Parser {
   }
 
   #redirectedCompound(): Command | undefined {
-    const command = this.#source.nested(() => this.#parseCompound());
+    const command = this.#source.parseNested(() => this.#parseCompound());
     if (command === undefined) return undefined;
     const redirects = this.#redirects();
     return redirects.length === 0 ? command : { kind: 'redirected', command, redirects };
@@ -181,8 +181,8 @@ class Parser {
 
   #parseCompound(): Command | undefined {
     const source = this.#source;
-    const opening = source.token(/\(\(?/y) ?? source.token(compoundKeyword);
-    switch (opening) {
+    const openingToken = source.token(/\(\(?/y) ?? source.token(compoundKeyword);
+    switch (openingToken) {
       case '((':
         return { kind: 'calculation', expression: this.#wordParser.parseArithmetic(this.#wordParser.readArithmeticText()) };
       case '[[':
@@ -194,10 +194,10 @@ class Parser {
       case '{':
         return this.#parseBodyUntil('}');
       case 'if':
-        return this.#if();
+        return this.#parseIf();
       case 'while':
       case 'until':
-        return { kind: opening, condition: this.#parseBodyUntil('do'), body: this.#parseBodyUntil('done') };
+        return { kind: openingToken, condition: this.#parseBodyUntil('do'), body: this.#parseBodyUntil('done') };
       case 'for':
         return source.acceptToken(/\(\(/y) ? this.#parseCountingLoop() : this.#parseForLoop();
       default:
@@ -210,26 +210,26 @@ class Parser {
     const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
     const branches: Branch[] = [];
-    for (this.#skipNewlines(); !source.acceptToken(keyword('esac')); this.#skipNewlines()) {
+    for (this.#skipNewlines(); !source.acceptToken(keywordPattern('esac')); this.#skipNewlines()) {
       source.accept(/\(/y);
       const patterns = [this.#wordParser.parseWord()];
       while (source.acceptToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
       source.expect(')');
       branches.push({ patterns, body: this.#parseList() });
       source.refuse([[/;;?&/y, ';& and ;;& in case']]);
-      if (!source.accept(/;;/y) && !source.sees(keyword('esac'))) throw source.unexpected(';;');
+      if (!source.accept(/;;/y) && !source.sees(keywordPattern('esac'))) throw source.unexpected(';;');
     }
     return { kind: 'case', word, branches };
   }
 
-  #if(): Command {
+  #parseIf(): Command {
     const source = this.#source;
     const condition = this.#parseBodyUntil('then');
     const body = this.#parseBody();
-    const nextKeyword = source.token(keyword('elif|else|fi'));
+    const nextKeyword = source.token(keywordPattern('elif|else|fi'));
     if (nextKeyword === undefined) throw source.unexpected('fi');
     if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
-    const otherwise = nextKeyword === 'elif' ? source.nested(() => this.#if()) : this.#parseBodyUntil('fi');
+    const otherwise = nextKeyword === 'elif' ? source.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
   }
 
@@ -243,7 +243,7 @@ class Parser {
       start: this.#wordParser.parseArithmetic(start),
       condition: this.#wordParser.parseArithmetic(condition.trim() || '1'),
       step: this.#wordParser.parseArithmetic(step),
-      body: this.#loopBody(),
+      body: this.#parseLoopBody(),
     };
   }
 
@@ -252,24 +252,24 @@ class Parser {
     const name = source.token(/[A-Za-z_]\w*/y);
     if (name === undefined) throw source.unexpected('a variable name');
     this.#skipNewlines();
-    if (!source.acceptToken(keyword('in')))
-      return { kind: 'for', name, words: [allArguments], body: this.#loopBody() };
+    if (!source.acceptToken(keywordPattern('in')))
+      return { kind: 'for', name, words: [allArguments], body: this.#parseLoopBody() };
     const words: Word[] = [];
     while (!source.acceptToken(/(?=[;\n])/y)) words.push(this.#wordParser.parseWord());
-    return { kind: 'for', name, words, body: this.#loopBody() };
+    return { kind: 'for', name, words, body: this.#parseLoopBody() };
   }
 
-  #loopBody(): Command {
+  #parseLoopBody(): Command {
     this.#source.token(/;/y);
     this.#skipNewlines();
-    this.#source.refuse([[keyword('\\{'), 'a loop body in braces']]);
+    this.#source.refuse([[keywordPattern('\\{'), 'a loop body in braces']]);
     this.#expectKeyword('do');
     return this.#parseBodyUntil('done');
   }
 
   #expectKeyword(word: string): void {
     this.#skipNewlines();
-    if (!this.#source.acceptToken(keyword(word))) throw this.#source.unexpected(word);
+    if (!this.#source.acceptToken(keywordPattern(word))) throw this.#source.unexpected(word);
   }
 
   #redirects(): Redirect[] {

@@ -20,10 +20,10 @@ export class Source extends Scanner {
 
   /** Returns the source of a text that is parsed separately, such as a here-document. */
   nestedSource(text: string): Source {
-    return this.nested(() => new Source(text, this.#depth));
+    return this.parseNested(() => new Source(text, this.#depth));
   }
 
-  nested<T>(parse: () => T): T {
+  parseNested<T>(parse: () => T): T {
     this.#depth += 1;
     if (this.#depth > depthMax) throw new ProgramError(`commands may be nested at most ${depthMax} deep`, 2);
     const parsed = parse();

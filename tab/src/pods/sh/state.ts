@@ -21,7 +21,7 @@ export type ShellOption = 'errexit' | 'nounset' | 'xtrace' | 'pipefail';
 export interface ShellState {
   /** `$0`, `$1`, ... */
   args: readonly string[];
-  lastCode: number;
+  lastExitCode: number;
   readonly pid: number;
   readonly options: Set<ShellOption>;
   readonly jobs: Jobs;
@@ -40,7 +40,7 @@ export interface ShellState {
 export function initialState(): ShellState {
   return {
     args: ['sh'],
-    lastCode: 0,
+    lastExitCode: 0,
     pid: otherShellPid,
     options: new Set(),
     jobs: new Jobs(),
@@ -57,7 +57,7 @@ export function subshellState(parent: ShellState): ShellState {
   return {
     ...parent,
     options: new Set(parent.options),
-    jobs: parent.jobs.inherited(),
+    jobs: parent.jobs.forSubshell(),
     aliases: new Map(parent.aliases),
     functions: new Map(parent.functions),
     shadowedVariables: parent.shadowedVariables && new Map(),
@@ -81,7 +81,7 @@ export class Jump extends Error {
 /** Returns undefined if the variable is not set. */
 export function readVariable({ env, system }: Task, state: ShellState, name: string): string | undefined {
   if (/^\d+$/.test(name)) return state.args[Number(name)];
-  if (name === '?') return String(state.lastCode);
+  if (name === '?') return String(state.lastExitCode);
   if (name === '!') return state.jobs.lastPid?.toString();
   if (name === '#') return String(state.args.length - 1);
   if (name === '$') return String(state.pid);

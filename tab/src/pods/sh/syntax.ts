@@ -100,12 +100,12 @@ export function isAssignment([first]: Word): boolean {
 
 /** Joins adjacent unquoted texts, so that a name or a `~/` is always within one part. */
 export function joinTexts(parts: readonly Part[]): Word {
-  const joined: Part[] = [];
+  const joinedParts: Part[] = [];
   for (const part of parts) {
-    const previousText = plainText(joined.at(-1));
+    const previousText = plainText(joinedParts.at(-1));
     const text = plainText(part);
-    if (previousText === undefined || text === undefined) joined.push(part);
-    else joined[joined.length - 1] = unquotedText(previousText + text);
+    if (previousText === undefined || text === undefined) joinedParts.push(part);
+    else joinedParts[joinedParts.length - 1] = unquotedText(previousText + text);
   }
-  return joined;
+  return joinedParts;
 }

@@ -131,9 +131,9 @@ export class Files {
 }
 
 function store(disk: TextDisk, path: string, text: string): void {
-  let length = path.length + text.length;
-  for (const [otherPath, content] of disk) if (otherPath !== path) length += otherPath.length + content.length;
-  if (length > diskLengthMax || (disk.size >= filesMax && !disk.has(path)))
+  let totalLength = path.length + text.length;
+  for (const [otherPath, content] of disk) if (otherPath !== path) totalLength += otherPath.length + content.length;
+  if (totalLength > diskLengthMax || (disk.size >= filesMax && !disk.has(path)))
     throw new ProgramError('No space left on device');
   disk.set(path, text);
 }

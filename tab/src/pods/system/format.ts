@@ -4,7 +4,7 @@ import { checkLength, UnsupportedError } from './errors.js';
 /** The arguments of a format. The shell's printf and awk convert them by different rules. */
 export interface FormatArguments {
   /** Converts the text between two conversions. */
-  literal(text: string): string;
+  convertLiteral(text: string): string;
   /** Consumes the argument of `%s`, `%b` or `%c`. */
   nextText(letter: string): string;
   /** Consumes the argument of `%d`, `%i`, `%u`, `%o`, `%x` or `%X`. */
@@ -20,7 +20,7 @@ interface Conversion {
 }
 
 const radixes = new Map(Object.entries({ d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }));
-const notations = new Map(Object.entries({ f: fixedNotation, e: exponentNotation, g: generalNotation }));
+const floatFormatters = new Map(Object.entries({ f: fixedNotation, e: exponentNotation, g: generalNotation }));
 const supportedConversion = /^%([-+ 0]*)([1-9]\d{0,2})?(?:\.(\d{0,2}))?([sbcdiuoxXfeEgG])$/;
 
 /** Applies a format once, like printf(3). */
@@ -29,7 +29,7 @@ export function applyFormat(format: string, args: FormatArguments): string {
   for (const [piece] of format.matchAll(/[^%]+|%[-+ #'\d.*$]*.?/gs)) {
     if (piece === '%%') output += '%';
     else if (piece.startsWith('%')) output += convert(parseConversion(piece), args);
-    else output += args.literal(piece);
+    else output += args.convertLiteral(piece);
     checkLength(output);
   }
   return output;
@@ -54,14 +54,14 @@ function convert(conversion: Conversion, args: FormatArguments): string {
   const { letter, precision } = conversion;
   const radix = radixes.get(letter);
   if (radix !== undefined) return convertInteger(conversion, args.nextInteger(letter), radix);
-  const notation = notations.get(letter.toLowerCase());
-  if (notation !== undefined) {
+  const formatFloat = floatFormatters.get(letter.toLowerCase());
+  if (formatFloat !== undefined) {
     const value = args.nextFloat();
     const isNegative = value < 0 || Object.is(value, -0);
     return padNumber(
       conversion,
       signPrefix(conversion, isNegative),
-      notation(Math.abs(value), precision ?? 6),
+      formatFloat(Math.abs(value), precision ?? 6),
     );
   }
   const text = args.nextText(letter);

@@ -12,7 +12,7 @@ export class Options {
    * argument.
    */
   constructor(args: readonly string[], spec: string, { endAtWord = false } = {}) {
-    const options = spec
+    const definitions = spec
       .split(' ')
       .filter((text) => text !== '')
       .map((text) => ({ names: text.replace('=', '').split('|'), hasValue: text.endsWith('=') }));
@@ -24,9 +24,9 @@ export class Options {
       else {
         const [, name = '', attachedValue] =
           /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];
-        const option = options.find(({ names }) => names.includes(name));
+        const option = definitions.find(({ names }) => names.includes(name));
         if (option === undefined) {
-          const supportedOptions = options.map(({ names: [first = ''] }) => withDashes(first)).join(' ');
+          const supportedOptions = definitions.map(({ names: [first = ''] }) => withDashes(first)).join(' ');
           throw new UnsupportedError(`the option ${withDashes(name)} (supported: ${supportedOptions || 'none'})`);
         }
         // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.

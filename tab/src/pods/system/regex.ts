@@ -23,7 +23,7 @@ export interface TranslatedRegex {
 
 const gnuClasses = new Map(Object.entries({ w: '\\w', W: '\\W', s: '[[:space:]]', S: '[^[:space:]]' }));
 
-export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+export const escapeRegex = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 /** Compiles an expression in the syntax of RE2. Throws ProgramError. */
 export function compileRe2(source: string, options: { readonly prefersLongest?: boolean } = {}): Regex {
@@ -49,10 +49,10 @@ export function replaceMatches(
   text: string,
   replacement: Parameters<Regex['replace']>[1],
 ): string {
-  let inserted = '';
+  let insertedText = '';
   const result = regex.replace(text, (groups, index) => {
     const piece = replacement(groups, index);
-    inserted = checkLength(inserted + piece);
+    insertedText = checkLength(insertedText + piece);
     return piece;
   });
   return checkLength(result);
@@ -78,7 +78,7 @@ class Translator {
     const scanner = this.#scanner;
     while (!scanner.isAtEnd) {
       const operator = scanner.take(this.#syntax.isExtended ? /[(){|+?]/y : /\\[(){|+?]/y)?.slice(-1);
-      this.#source += operator === undefined ? this.#token() : this.#operator(operator);
+      this.#source += operator === undefined ? this.#token() : this.#translateOperator(operator);
     }
     if (this.#openGroups > 0) throw new ProgramError('unmatched ( in a regular expression', 2);
     if (this.#source !== '') this.#requireAlternative();
@@ -89,7 +89,7 @@ class Translator {
     };
   }
 
-  #operator(operator: string): string {
+  #translateOperator(operator: string): string {
     if (operator === '(') {
       this.#openGroups += 1;
       this.#groupCount += 1;
@@ -103,7 +103,7 @@ class Translator {
       this.#requireAlternative();
       this.#previous = 'start';
     } else {
-      return this.#repetition(operator === '{' ? this.#interval() : operator);
+      return this.#repetition(operator === '{' ? this.#translateInterval() : operator);
     }
     return operator;
   }
@@ -112,7 +112,7 @@ class Translator {
     if (this.#previous === 'start') throw unsupportedError('an empty group or alternative');
   }
 
-  #interval(): string {
+  #translateInterval(): string {
     const bounds = this.#scanner.take(/(0|[1-9]\d*)(,(0|[1-9]\d*)?)?/y);
     if (bounds === undefined || !this.#scanner.accept(this.#syntax.isExtended ? /\}/y : /\\\}/y)) {
       throw unsupportedError('a { that does not start {N}, {N,} or {N,M}');
@@ -148,7 +148,7 @@ class Translator {
     this.#previous = 'character';
     if (character === '\\') return this.#translateEscape();
     if (character === '[') return this.#translateBracket();
-    return character === '.' ? '.' : literalPattern(character);
+    return character === '.' ? '.' : escapeRegex(character);
   }
 
   #recordAnchor(source: string): string {
@@ -172,7 +172,7 @@ class Translator {
       if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#recordAnchor('\\b');
     }
     if (/[\dA-Za-z<>`']/.test(character)) throw unsupportedError(`the escape \\${character}`);
-    return literalPattern(character);
+    return escapeRegex(character);
   }
 
   #translateBracket(): string {

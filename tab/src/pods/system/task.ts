@@ -81,16 +81,16 @@ export function exitCodeIfKilled(signal: AbortSignal, exitCode: number): (error:
 }
 
 /**
- * Runs `work` with a signal that `killer` can abort, too. If `killer` aborts it, the result is `exitCode`.
+ * Runs `work` with a signal that `controller` can abort, too. If `controller` aborts it, the result is `exitCode`.
  */
-export async function killable(
+export async function runKillable(
   parent: Task,
-  killer: AbortController,
+  controller: AbortController,
   exitCode: number,
   work: (task: Task) => Promise<number>,
 ): Promise<number> {
-  const { signal } = killer;
-  const removeAbortListener = onAbort(parent.signal, () => killer.abort());
+  const { signal } = controller;
+  const removeAbortListener = onAbort(parent.signal, () => controller.abort());
   try {
     const code = await work({ ...parent, signal }).catch(exitCodeIfKilled(signal, exitCode));
     parent.signal.throwIfAborted();
@@ -98,20 +98,20 @@ export async function killable(
   } finally {
     removeAbortListener();
     // Kills the background jobs that `work` started.
-    killer.abort();
+    controller.abort();
   }
 }
 
 /** Runs `work` in the foreground of the task's terminal, if it has one: Ctrl+C kills only this work. */
-export function interruptible(task: Task, work: (task: Task) => Promise<number>): Promise<number> {
+export function runInterruptible(task: Task, work: (task: Task) => Promise<number>): Promise<number> {
   if (!(task.stdin instanceof Tty)) return work(task);
-  const killer = new AbortController();
+  const controller = new AbortController();
   const release = task.stdin.onInterrupt(() => {
     task.stdout('^C\n');
-    killer.abort();
+    controller.abort();
   });
-  onAbort(killer.signal, release);
-  return killable(task, killer, interruptedCode, (child) => unlessKilled(child.signal, work(child)));
+  onAbort(controller.signal, release);
+  return runKillable(task, controller, interruptedCode, (child) => unlessKilled(child.signal, work(child)));
 }
 
 export function sleep({ system, signal }: Task, delayMs: number): Promise<void> {
@@ -136,7 +136,7 @@ export function readFile(task: Task, name: string): string {
 }
 
 /** Yields the named files, or else standard input. */
-export async function* inputOf(task: Task, names: readonly string[]): AsyncGenerator<string> {
+export async function* readInputs(task: Task, names: readonly string[]): AsyncGenerator<string> {
   for (const name of names.length === 0 ? ['-'] : names)
     yield* name === '-' ? task.stdin : Pipe.of(readFile(task, name));
 }

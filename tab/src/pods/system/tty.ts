@@ -14,7 +14,7 @@ export interface Screen {
  */
 export class Tty implements AsyncIterable<string> {
   readonly screen: Screen | undefined;
-  readonly #interrupts: (() => void)[] = [];
+  readonly #interruptHandlers: (() => void)[] = [];
   #unread = '';
   #isClosed = false;
   #wake: (() => void) | undefined;
@@ -32,7 +32,7 @@ export class Tty implements AsyncIterable<string> {
     if (this.#isClosed) return;
     if (text === controlKeys.interrupt) {
       this.#unread = '';
-      this.#interrupts.at(-1)?.();
+      this.#interruptHandlers.at(-1)?.();
     } else {
       this.#unread = checkLength(this.#unread + text);
       this.#wake?.();
@@ -52,9 +52,9 @@ export class Tty implements AsyncIterable<string> {
 
   /** Only the latest handler gets Ctrl+C. Returns a function that removes the handler. */
   onInterrupt(handler: () => void): () => void {
-    this.#interrupts.push(handler);
+    this.#interruptHandlers.push(handler);
     return () => {
-      if (this.#interrupts.includes(handler)) this.#interrupts.splice(this.#interrupts.indexOf(handler), 1);
+      if (this.#interruptHandlers.includes(handler)) this.#interruptHandlers.splice(this.#interruptHandlers.indexOf(handler), 1);
     };
   }
 

@@ -1,7 +1,7 @@
 import { translateBracket } from './brackets.js';
 import type { Task } from './contract.js';
 import { ProgramError, UnsupportedError } from './errors.js';
-import { compileRe2, literalPattern } from './regex.js';
+import { compileRe2, escapeRegex } from './regex.js';
 import { Scanner } from './scanner.js';
 import { pathOf } from './task.js';
 
@@ -23,7 +23,7 @@ export function wildcardSource(pattern: string, star = '.*'): string {
     else if (scanner.accept(/\?/y)) source += '.';
     else if (scanner.accept(/\[/y)) source += bracketToRegex(scanner);
     else if (scanner.sees(/\\$/y)) throw new UnsupportedError('a pattern that ends with a backslash');
-    else source += literalPattern(takeEscape(scanner) ?? scanner.next() ?? '');
+    else source += escapeRegex(takeEscape(scanner) ?? scanner.next() ?? '');
   }
   return source;
 }

@@ -39,7 +39,7 @@ function requireEntry(config: Kubeconfig, section: Section, name: string) {
   return entry;
 }
 
-function merge(config: Kubeconfig, section: Section, name: string, { args }: KubectlSession): void {
+function mergeFlagsIntoEntry(config: Kubeconfig, section: Section, name: string, { args }: KubectlSession): void {
   const keys = args.givenFlags.map((flag) => flag.slice(2, flag.indexOf('='))).filter((key) => key !== 'current');
   config.set(section, name, {
     ...config.entries(section).get(name),
@@ -109,12 +109,12 @@ export const configVerbs: readonly TabVerb[] = [
     (config, kubectl) => {
       const name = kubectl.args.isEnabled('current') ? config.currentContext : kubectl.newName();
       const outcome = config.entries('context').has(name) ? 'modified' : 'created';
-      merge(config, 'context', name, kubectl);
+      mergeFlagsIntoEntry(config, 'context', name, kubectl);
       return `Context "${name}" ${outcome}.`;
     },
   ),
   writeVerb('set-cluster', 'NAME --server=URL', ['--certificate-authority=FILE'], (config, kubectl) => {
-    merge(config, 'cluster', kubectl.newName(), kubectl);
+    mergeFlagsIntoEntry(config, 'cluster', kubectl.newName(), kubectl);
     return `Cluster "${kubectl.newName()}" set.`;
   }),
   writeVerb(
@@ -122,7 +122,7 @@ export const configVerbs: readonly TabVerb[] = [
     'NAME',
     ['--token=TOKEN', '--username=NAME', '--password=TEXT', '--client-certificate=FILE', '--client-key=FILE'],
     (config, kubectl) => {
-      merge(config, 'user', kubectl.newName(), kubectl);
+      mergeFlagsIntoEntry(config, 'user', kubectl.newName(), kubectl);
       return `User "${kubectl.newName()}" set.`;
     },
   ),

@@ -40,9 +40,9 @@ export const cp: TabVerb = {
         `one of src or dest must be a ${source.isLocal ? 'remote' : 'local'} file specification`,
       );
     const files = (await source.run(['find', source.path, '-type', 'f'])).split('\n').filter(Boolean);
-    const isFolder = (await to.run(['sh', '-c', 'test ! -d "$0" || echo yes', to.path])) !== '';
-    const keepsName = isFolder && (source.isLocal || files[0] === source.path);
-    const destination = keepsName ? `${to.path}/${source.path.split('/').at(-1)}` : to.path;
+    const isTargetFolder = (await to.run(['sh', '-c', 'test ! -d "$0" || echo yes', to.path])) !== '';
+    const appendsSourceName = isTargetFolder && (source.isLocal || files[0] === source.path);
+    const destination = appendsSourceName ? `${to.path}/${source.path.split('/').at(-1)}` : to.path;
     for (const file of files)
       await to.run(
         ['sh', '-c', 'cat > "$0"', `${destination}/${file.slice(source.path.length)}`],

@@ -72,7 +72,7 @@ async function sendRequest(
   return server.http(request);
 }
 
-const isFailure = (error: unknown) => error instanceof ApiError || error instanceof KubectlError;
+const isExpectedError = (error: unknown) => error instanceof ApiError || error instanceof KubectlError;
 
 export const portForward: TabVerb = {
   name: 'port-forward',
@@ -97,19 +97,19 @@ export const portForward: TabVerb = {
     });
     await new Promise<void>((stop, fail) => {
       for (const pair of pairs) {
-        const [local = '', remote = local] = pair.split(':');
+        const [localPort = '', remote = localPort] = pair.split(':');
         const port = resolvePort(pod, service, remote);
         const http = async (request: HttpRequest) => {
           try {
             await kubectl.client.for(podKind).get(namespace, name);
             return await sendRequest(session, pod, port, request);
           } catch (error) {
-            if (!isFailure(error)) throw error;
+            if (!isExpectedError(error)) throw error;
             fail(new KubectlError(`lost connection to pod: ${error.message}`));
             throw new ConnectError('reset', { host: 'localhost', port: boundPort });
           }
         };
-        const boundPort: number = session.ports.listen(task, /\D/.test(local) ? port : Number(local), {
+        const boundPort: number = session.ports.listen(task, /\D/.test(localPort) ? port : Number(localPort), {
           http,
           stop,
         });
@@ -130,7 +130,7 @@ export const proxy: TabVerb = {
           ? proxyToPod(kubectl, session, request)
           : proxyToApi(kubectl, request)
         ).catch((error: unknown) => {
-          if (!isFailure(error)) throw error;
+          if (!isExpectedError(error)) throw error;
           return { status: error instanceof ApiError ? error.code : 503, body: `${error.message}\n` };
         });
       const port = session.ports.listen(task, kubectl.args.integer('port') ?? 8001, { http, stop });

@@ -48,7 +48,7 @@ export async function findService(
  * Summarizes the operations in `period` as one observation per second. A second in which the client hung
  * without reporting an error is marked as `stalled`.
  */
-export function observationsOf(
+export function summarizeOperations(
   operations: readonly Operation[],
   period: Period,
   target: ServicePort,
@@ -60,11 +60,11 @@ export function observationsOf(
   const observations: Observation[] = [];
   for (let startMs = period.fromMs; startMs < period.toMs; startMs += periodMs) {
     const toMs = Math.min(startMs + periodMs, period.toMs);
-    const inPeriod = recent.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
-    const succeeded = inPeriod.filter(({ outcome }) => outcome === 'ok').length;
+    const periodOperations = recent.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
+    const succeeded = periodOperations.filter(({ outcome }) => outcome === 'ok').length;
     const gaps = disturbances.filter((gap) => gap.toMs > startMs && gap.fromMs < toMs);
     const isStalled = gaps.some((gap) => gap.toMs - gap.fromMs > stallMs);
-    const failed = Math.max(inPeriod.length - succeeded, isStalled ? 1 : 0);
+    const failed = Math.max(periodOperations.length - succeeded, isStalled ? 1 : 0);
     const failurePeriod = failed > 0 && {
       failedFromMs: Math.max(startMs, gaps[0]?.fromMs ?? startMs),
       failedToMs: Math.min(toMs, gaps.at(-1)?.toMs ?? toMs),
@@ -77,7 +77,7 @@ export function observationsOf(
         toMs,
         succeeded,
         failed,
-        ...(isStalled && inPeriod.length === succeeded && { stalled: 1 }),
+        ...(isStalled && periodOperations.length === succeeded && { stalled: 1 }),
         ...failurePeriod,
       });
   }
@@ -115,7 +115,7 @@ export class EvidenceFeed {
 
   async #send(endMs: number): Promise<string | undefined> {
     const toMs = Math.max(endMs, this.#operations.at(-1)?.timeMs ?? 0);
-    const unsent = observationsOf(this.#operations, { fromMs: this.#sentToMs, toMs }, this.#target);
+    const unsent = summarizeOperations(this.#operations, { fromMs: this.#sentToMs, toMs }, this.#target);
     this.#isSending = true;
     try {
       while (unsent.length > 0) {

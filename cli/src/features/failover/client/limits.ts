@@ -4,7 +4,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import { type ClientMetrics, type LimitName, type Limits, limitNames } from '../contract.js';
 
-interface Measure {
+interface LimitedMetric {
   readonly label: string;
   readonly read: (metrics: ClientMetrics) => number | null;
   readonly format: (value: number) => string;
@@ -14,7 +14,7 @@ interface Measure {
 
 export const percentText = (rate: number): string => `${Number((rate * 100).toPrecision(3))}%`;
 
-const measures: Readonly<Record<LimitName, Measure>> = {
+const limitedMetrics: Readonly<Record<LimitName, LimitedMetric>> = {
   outage: { label: 'longest outage', read: ({ outageMs }) => outageMs, format: humanDuration },
   errorRate: {
     label: 'error rate',
@@ -49,14 +49,14 @@ const measures: Readonly<Record<LimitName, Measure>> = {
 };
 
 /** Returns the effective limits. If the client had acknowledged writes, `lostWrites` defaults to 0. */
-export function limitsFor(metrics: ClientMetrics | null, limits: Limits): Limits {
+export function effectiveLimits(metrics: ClientMetrics | null, limits: Limits): Limits {
   return metrics?.acknowledgedWrites ? { ...limits, lostWrites: limits.lostWrites ?? 0 } : limits;
 }
 
 /** Describes each limit that the metrics do not meet. */
 export function unmetLimits(metrics: ClientMetrics, limits: Limits): string[] {
   return limitNames.flatMap((name) => {
-    const { label, read, format, missingReason } = measures[name];
+    const { label, read, format, missingReason } = limitedMetrics[name];
     const limit = limits[name];
     const value = read(metrics);
     if (limit === undefined) return [];
@@ -69,7 +69,7 @@ export function formatLimits(limits: Limits): string {
   return limitNames
     .flatMap((name) => {
       const limit = limits[name];
-      return limit === undefined ? [] : `${measures[name].label} ${measures[name].format(limit)}`;
+      return limit === undefined ? [] : `${limitedMetrics[name].label} ${limitedMetrics[name].format(limit)}`;
     })
     .join(', ');
 }

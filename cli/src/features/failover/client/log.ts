@@ -4,7 +4,7 @@ import { ReadBack } from './read-back.js';
 const logBytesMax = 20 * 2 ** 20;
 const outcomes = ['ok', 'fail', 'unknown'] as const;
 /** Invisible text: colours, cursor movements, and other control and format characters. */
-const invisible = /(?!\s)\p{Cc}(?:\[[0-?]*[ -/]*[@-~]|\([A-Z])?|\p{Cf}/gu;
+const invisiblePattern = /(?!\s)\p{Cc}(?:\[[0-?]*[ -/]*[@-~]|\([A-Z])?|\p{Cf}/gu;
 const errorMentionPattern = /kubelab\W{1,3}(?:fail|unknown)\b/i;
 
 export interface Operation {
@@ -77,7 +77,7 @@ export class ClientLog {
     const line = this.#partialLine.trimEnd();
     this.#partialLine = '';
     if (line === '') return;
-    const visible = line.replace(invisible, '').trimEnd();
+    const visible = line.replace(invisiblePattern, '').trimEnd();
     const [time = '', marker, verb, ...words] = visible.split(/\s+/);
     this.lines.push(marker === 'kubelab' ? visible : line);
     if (marker !== 'kubelab') {
@@ -102,9 +102,9 @@ export class ClientLog {
   #addOperation(timeMs: number, outcome: Operation['outcome'], words: readonly string[]): void {
     const fieldOf = (prefix: string) => words.find((word) => word.startsWith(prefix))?.slice(prefix.length);
     const message = words.filter((word) => !/^(write|ms)=/.test(word)).join(' ');
-    const latency = fieldOf('ms=');
+    const latencyText = fieldOf('ms=');
     const latencyMs =
-      latency && Number(latency) >= 0 && Number.isFinite(Number(latency)) ? Number(latency) : undefined;
+      latencyText && Number(latencyText) >= 0 && Number.isFinite(Number(latencyText)) ? Number(latencyText) : undefined;
     this.operations.push({ timeMs, outcome, latencyMs, message });
     const writtenValue = fieldOf('write=');
     if (outcome !== 'ok') {
@@ -114,7 +114,7 @@ export class ClientLog {
     }
     // A misspelled write= would otherwise turn off the check for lost writes.
     if (message !== '') this.#reject("'kubelab ok' takes only write=VALUE and ms=NUMBER");
-    if (latency !== undefined && latencyMs === undefined) this.#reject('ms= must be a number');
+    if (latencyText !== undefined && latencyMs === undefined) this.#reject('ms= must be a number');
     if (writtenValue === undefined) return;
     if (writtenValue === '' || this.acknowledgedValues.has(writtenValue)) this.#reject('each write needs a unique value');
     this.acknowledgedValues.add(writtenValue);

@@ -49,14 +49,14 @@ export function findGaps(operations: readonly Operation[], endMs: number): Gap[]
 
 /** Whether the client is healthy at the end of the period, judged only by operations within it. */
 export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Period): boolean {
-  const latestMs = operations.at(-1)?.timeMs ?? toMs;
-  let nextMs = toMs;
+  const latestAtMs = operations.at(-1)?.timeMs ?? toMs;
+  let nextAtMs = toMs;
   for (let index = operations.length - 1; index >= 0; index -= 1) {
     const operation = operations[index];
-    if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextMs - operation.timeMs > stallMs)
+    if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextAtMs - operation.timeMs > stallMs)
       return false;
-    if (latestMs - operation.timeMs >= healthyMs) return true;
-    nextMs = operation.timeMs;
+    if (latestAtMs - operation.timeMs >= healthyMs) return true;
+    nextAtMs = operation.timeMs;
   }
   return false;
 }
@@ -65,13 +65,13 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
  * Computes the metrics from the first fault onwards. `faults` must be sorted by start time. `endMs` is when
  * the client got SIGTERM, or exited.
  */
-export function metricsOf(log: ClientLog, faults: readonly Period[], endMs: number): ClientMetrics {
+export function computeClientMetrics(log: ClientLog, faults: readonly Period[], endMs: number): ClientMetrics {
   const startMs = faults[0]?.fromMs ?? endMs;
   const operations = log.operations.filter(({ timeMs }) => timeMs >= startMs);
   const errors = operations.filter(({ outcome }) => outcome !== 'ok');
   const failed = errors.filter(({ outcome }) => outcome === 'fail').length;
   const gaps = findGaps(log.operations, endMs).filter(({ toMs }) => toMs >= startMs);
-  const latencies = latenciesOf(operations);
+  const latencies = sortedLatencies(operations);
   return {
     succeeded: operations.length - errors.length,
     failed,
@@ -94,8 +94,8 @@ function recoveryMs(gaps: readonly Gap[], faults: readonly Period[]): number | n
   let longestMs = 0;
   for (const gap of gaps.filter(({ isDisturbed }) => isDisturbed)) {
     if (gap.isOpen) return null;
-    const noticedMs = Math.min(gap.toMs, gap.fromMs + stallMs);
-    const cause = faults.findLast(({ fromMs }) => fromMs <= noticedMs) ?? gap;
+    const noticedAtMs = Math.min(gap.toMs, gap.fromMs + stallMs);
+    const cause = faults.findLast(({ fromMs }) => fromMs <= noticedAtMs) ?? gap;
     longestMs = Math.max(longestMs, gap.toMs - cause.fromMs);
   }
   return Math.round(longestMs);
@@ -120,21 +120,21 @@ function readMetrics(log: ClientLog, healedAtMs: number): ReadMetrics {
       refusedValues: null,
       unwrittenValues: null,
     };
-  const lost = [...acknowledgedValues].filter((value) => !readBack.values.has(value));
+  const missingValues = [...acknowledgedValues].filter((value) => !readBack.values.has(value));
   const unexpected = [...readBack.values].filter(
     (value) => !acknowledgedValues.has(value) && !unacknowledged.unknown.has(value),
   );
   const refusedValues = unexpected.filter((value) => unacknowledged.fail.has(value)).length;
   return {
-    lostWrites: lost.length,
-    lostValues: lost.slice(0, examplesMax),
+    lostWrites: missingValues.length,
+    lostValues: missingValues.slice(0, examplesMax),
     duplicateValues: readBack.duplicateCount,
     refusedValues,
     unwrittenValues: Math.max(0, unexpected.length - refusedValues - unnamedWrites),
   };
 }
 
-function latenciesOf(operations: readonly Operation[]): number[] {
+function sortedLatencies(operations: readonly Operation[]): number[] {
   return operations
     .flatMap(({ outcome, latencyMs }) => (outcome === 'ok' ? (latencyMs ?? []) : []))
     .sort((a, b) => a - b);
@@ -170,7 +170,7 @@ export function timelineOf(operations: readonly Operation[], endMs: number): Buc
       toMs: fromMs + bucketMs,
       succeeded,
       errors: group.length - succeeded,
-      latencyMaxMs: latenciesOf(group).at(-1) ?? null,
+      latencyMaxMs: sortedLatencies(group).at(-1) ?? null,
     };
   });
 }

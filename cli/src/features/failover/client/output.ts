@@ -5,12 +5,12 @@ import { type Pod, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { printable } from '@kubelab/telemetry';
-import { outputRedactor, secretNames } from '@kubelab/telemetry/redaction';
+import { createOutputRedactor, secretNames } from '@kubelab/telemetry/redaction';
 
 const excerptLinesMax = 20;
 const lineLengthMax = 300;
 /** Matches the common success line with only numeric fields, which needs no redaction. */
-const numericLine = /^kubelab ok( (write|ms)=[\d.]+){0,2}$/;
+const numericLinePattern = /^kubelab ok( (write|ms)=[\d.]+){0,2}$/;
 /**
  * Splits a long `kubelab read` line at whitespace, because the redactor discards any text longer than 16 KiB.
  */
@@ -28,8 +28,8 @@ export async function redactorFor(api: Client, pod: Pod): Promise<Redact> {
   const secretValues = secrets
     .flatMap((secret) => Object.values(secret?.data ?? {}))
     .map((value) => Buffer.from(value, 'base64').toString());
-  const redact = outputRedactor({ pod, secretValues });
-  return (text) => (numericLine.test(text) ? text : printable(redact(text)));
+  const redact = createOutputRedactor({ pod, secretValues });
+  return (text) => (numericLinePattern.test(text) ? text : printable(redact(text)));
 }
 
 /** Redacts everything after each line's leading timestamp. */

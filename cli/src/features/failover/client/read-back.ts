@@ -13,17 +13,17 @@ export class ReadBack {
   readonly #acknowledgedValues: ReadonlySet<string>;
   #acknowledgedReadCount = 0;
   #lineCount = 0;
-  #lastLineMs: number;
+  #lastLineAtMs: number;
 
   constructor(timeMs: number, acknowledgedValues: ReadonlySet<string>) {
     this.startedAtMs = timeMs;
-    this.#lastLineMs = timeMs;
+    this.#lastLineAtMs = timeMs;
     this.#acknowledgedValues = acknowledgedValues;
   }
 
   add(timeMs: number, values: readonly string[]): void {
     this.#lineCount += 1;
-    this.#lastLineMs = timeMs;
+    this.#lastLineAtMs = timeMs;
     for (const value of values) {
       if (this.values.has(value)) this.duplicateCount += 1;
       else if (this.#acknowledgedValues.has(value)) this.#acknowledgedReadCount += 1;
@@ -41,7 +41,7 @@ export class ReadBack {
     if (value !== undefined && !this.values.has(value)) return false;
     const [firstValue] = this.values;
     const isComplete = this.#acknowledgedReadCount === this.#acknowledgedValues.size;
-    const isSeparate = this.#lineCount === 1 || timeMs - this.#lastLineMs >= pauseMs;
+    const isSeparate = this.#lineCount === 1 || timeMs - this.#lastLineAtMs >= pauseMs;
     return [isComplete, isSeparate, value === firstValue].filter(Boolean).length >= 2;
   }
 }

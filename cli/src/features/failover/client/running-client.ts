@@ -17,7 +17,7 @@ import { healthyMs, isHealthy } from './metrics.js';
 import { buildClientPod, createClientPod } from './pod.js';
 
 /** The exit codes after SIGKILL, and after a SIGTERM without a handler. */
-const killedCode = 137;
+const sigkillExitCode = 137;
 const terminatedCode = 143;
 
 /**
@@ -110,8 +110,8 @@ export class RunningClient {
     this.endedAtMs = clock.nowMs();
     const wasRunning = this.#containerState?.terminated === undefined;
     const isOverdue = runsForMs !== undefined && (await this.#awaitExit(runsForMs)) !== undefined;
-    const isSignalled = wasRunning && (runsForMs === undefined || isOverdue);
-    if (isSignalled) await this.#terminate();
+    const sendsSigterm = wasRunning && (runsForMs === undefined || isOverdue);
+    if (sendsSigterm) await this.#terminate();
     await this.#finishLog();
     if (runsForMs !== undefined) {
       // The API rounds the time of the exit down to a second.
@@ -120,11 +120,11 @@ export class RunningClient {
     }
     const exitCode = this.#containerState?.terminated?.exitCode;
     // The client may have been killed during its read, and the unread values would count as lost.
-    if (exitCode === killedCode) this.log.readBack = undefined;
+    if (exitCode === sigkillExitCode) this.log.readBack = undefined;
     if (isOverdue) throw new TestFailure('the client hung: it did not exit after runsFor');
-    if (isSignalled && exitCode === killedCode)
+    if (sendsSigterm && exitCode === sigkillExitCode)
       throw new TestFailure('the client hung or ignored SIGTERM, and was killed');
-    if (isSignalled && exitCode === terminatedCode)
+    if (sendsSigterm && exitCode === terminatedCode)
       throw new TestFailure('the client exited with code 143; it must handle SIGTERM and exit with 0');
     if (wasRunning && exitCode !== 0) throw new TestFailure(`the client exited with code ${exitCode}`);
     if (this.log.defect !== undefined) throw new TestFailure(this.log.defect);
@@ -149,8 +149,8 @@ export class RunningClient {
     await retryWhileUnavailable(this.#session, () =>
       this.#pods.patch(this.pod.metadata, 'merge', deadlinePatch).catch(ignoreNotFound),
     );
-    const obstacle = await this.#awaitExit((this.pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000);
-    if (obstacle !== undefined) throw new TestFailure(obstacle);
+    const problem = await this.#awaitExit((this.pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000);
+    if (problem !== undefined) throw new TestFailure(problem);
   }
 
   #awaitExit(expectedMs: number): Promise<string | undefined> {
@@ -185,10 +185,10 @@ export class RunningClient {
   async #finishLog(): Promise<void> {
     this.#unfollow.abort();
     await this.#logFollower;
-    const obstacle = await pollUntilClear(this.#session, () =>
+    const problem = await pollUntilClear(this.#session, () =>
       this.#readLog({ follow: false, signal: this.#session.signal }),
     );
-    if (obstacle !== undefined) throw new TestFailure(`the client's output could not be read: ${obstacle}`);
+    if (problem !== undefined) throw new TestFailure(`the client's output could not be read: ${problem}`);
     this.log.end();
   }
 

@@ -31,9 +31,9 @@ const withStrictSetting = (components: readonly Component[]): Component[] =>
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
   const unconfirmedComponents = withStrictSetting(components).filter(({ strict }) => !strict);
   const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
-  const lenient = unconfirmedComponents.filter(({ state }) => state === 'running');
-  if (lenient.length === 0) return unconfirmedComponents.length === 0 ? undefined : `no response from ${joinNames(unconfirmedComponents)}`;
-  const which = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenient)})` : '';
+  const lenientComponents = unconfirmedComponents.filter(({ state }) => state === 'running');
+  if (lenientComponents.length === 0) return unconfirmedComponents.length === 0 ? undefined : `no response from ${joinNames(unconfirmedComponents)}`;
+  const which = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenientComponents)})` : '';
   throw new UsageError(`a strict test needs a strict cluster${which}. Run: ${restartCommand}`);
 }
 

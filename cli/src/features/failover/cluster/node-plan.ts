@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import type { NodeSettingsInput } from '../../reconfigure/node-settings.js';
-import { hostnameLabel, nodesNeeded, type PodGroup, topologyKeysOf } from './placement.js';
+import { hostnameLabel, countNeededNodes, type PodGroup, topologyKeysOf } from './placement.js';
 
 /** One node is reserved for the failover test's client pod. */
 const workersMax = nodesMax - 1;
@@ -44,7 +44,7 @@ export function planNodes(
     const name = `node-${index + 1}`;
     return { name, builtInLabels: { ...machine.labels, [hostnameLabel]: name }, labels: {}, groups: [] };
   });
-  for (const group of groups) assignGroup(group, nodesNeeded(group, groups), candidates);
+  for (const group of groups) assignGroup(group, countNeededNodes(group, groups), candidates);
   const nodeCount = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
   const capacity = capacityFor(groups, machine);
   return candidates.slice(0, nodeCount).map((node, index) => {
@@ -53,20 +53,20 @@ export function planNodes(
   });
 }
 
-function assignGroup(group: PodGroup, needed: number, nodes: readonly PlannedNode[]): void {
+function assignGroup(group: PodGroup, neededCount: number, nodes: readonly PlannedNode[]): void {
   const { spec } = group;
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const terms = (required?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions }) => matchExpressions ?? []);
   const { apart } = topologyKeysOf(spec);
   // If the placement rules allow only certain zones, no spare zone can be added. Each zone gets a spare node
   // instead.
-  const listed = terms.flat().filter(({ key, operator }) => operator === 'In' && apart.includes(key));
-  const targetCount = Math.max(needed, ...listed.map(({ values }) => 2 * (values?.length ?? 0)));
+  const zoneRequirements = terms.flat().filter(({ key, operator }) => operator === 'In' && apart.includes(key));
+  const targetCount = Math.max(neededCount, ...zoneRequirements.map(({ values }) => 2 * (values?.length ?? 0)));
   let assignedCount = 0;
   for (const node of nodes) {
     if (assignedCount >= targetCount) return;
     const fits = terms.some((term) => {
-      const labels = Object.fromEntries(term.flatMap((requirement) => labelFor(requirement, assignedCount)));
+      const labels = Object.fromEntries(term.flatMap((requirement) => labelSatisfying(requirement, assignedCount)));
       return tryLabels(node, { ...labels, ...spec.nodeSelector }, [...node.groups, group]);
     });
     if (!fits) continue;
@@ -75,7 +75,7 @@ function assignGroup(group: PodGroup, needed: number, nodes: readonly PlannedNod
   }
 }
 
-function labelFor({ key, operator, values }: NodeSelectorRequirement, index: number): [string, string][] {
+function labelSatisfying({ key, operator, values }: NodeSelectorRequirement, index: number): [string, string][] {
   const value = values?.[index % values.length] ?? '';
   if (operator === 'In') return [[key, value]];
   if (operator === 'Exists') return [[key, domainName(index)]];
@@ -109,7 +109,7 @@ function topologyLabelsOf(groups: readonly PodGroup[], index: number): Map<strin
   const keys = groups.map(({ spec }) => topologyKeysOf(spec));
   const domains = new Map<string, string>();
   for (const use of ['preferred', 'together', 'apart'] as const) {
-    for (const key of keys.flatMap((ofGroup) => ofGroup[use]))
+    for (const key of keys.flatMap((groupKeys) => groupKeys[use]))
       domains.set(key, domainName(use === 'together' ? 0 : index));
   }
   return domains;

@@ -64,7 +64,7 @@ function replicasOf({ kind, metadata, spec }: KubeObject, objects: readonly Kube
 }
 
 /** Returns the number of eligible nodes that the group needs, with a spare for surge and evicted pods. */
-export function nodesNeeded(group: PodGroup, allGroups: readonly PodGroup[]): number {
+export function countNeededNodes(group: PodGroup, allGroups: readonly PodGroup[]): number {
   const { kind, replicas, spec } = group;
   const isExclusive = kind === 'StatefulSet' || cannotShareNode(group, group);
   // A cordoned node still counts as an empty domain, so each other domain can hold only maxSkew pods.

@@ -68,18 +68,18 @@ export async function requireMachine(
     throw new UsageError("a temporary cluster needs Linux; in Docker Compose, use './kubelab scenario run'");
   // Unless the test is strict, pod network faults do not require nftables. Without it they affect only
   // Service traffic, and print a warning.
-  const needs = cases
+  const requirements = cases
     .flatMap(kernelRequirementsOf)
     .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
-  const nftUsers = [
-    ...needs.map(({ fault }) => fault),
+  const nftDependents = [
+    ...requirements.map(({ fault }) => fault),
     ...(cluster.proxyMode === 'nftables' ? ['the proxy mode'] : []),
   ];
-  await requirePrograms(host, [...new Set(nftUsers)]);
+  await requirePrograms(host, [...new Set(nftDependents)]);
   const problems: string[] = [];
-  for (const feature of new Set(needs.map((need) => need.feature))) {
+  for (const feature of new Set(requirements.map((requirement) => requirement.feature))) {
     const support = await tryRules(host.world, featureRulesets[feature]);
-    const faults = new Set(needs.filter((need) => need.feature === feature).map(({ fault }) => fault));
+    const faults = new Set(requirements.filter((requirement) => requirement.feature === feature).map(({ fault }) => fault));
     if (support.is === 'rejected')
       problems.push(`${feature} for ${[...faults].join(', ')} (${support.reason})`);
   }
@@ -87,14 +87,14 @@ export async function requireMachine(
     throw new UsageError(`the kernel needs ${problems.join('; ')}. Use another kernel, or omit these faults`);
 }
 
-async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]): Promise<void> {
+async function requirePrograms({ world, uid }: Host, nftDependents: readonly string[]): Promise<void> {
   const isInstalled = async (program: string) => (await findProgram(world, program)) !== undefined;
   const missingPrograms: string[] = [];
   const packages: string[] = [];
-  const packageByProgram = { ...neededPackages, ...(nftUsers.length > 0 && { nft: 'nftables' }) };
+  const packageByProgram = { ...neededPackages, ...(nftDependents.length > 0 && { nft: 'nftables' }) };
   for (const [program, name] of Object.entries(packageByProgram)) {
     if (await isInstalled(program)) continue;
-    missingPrograms.push(`${program} (for ${program === 'nft' ? nftUsers.join(', ') : 'containers'})`);
+    missingPrograms.push(`${program} (for ${program === 'nft' ? nftDependents.join(', ') : 'containers'})`);
     packages.push(name);
   }
   if (missingPrograms.length === 0) return;
@@ -102,8 +102,8 @@ async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]
   // twice.
   if (uid !== 0 && !(await isInstalled('newuidmap'))) packages.push('uidmap');
   if (uid !== 0 && !(await isInstalled('slirp4netns')) && !(await isInstalled('pasta'))) packages.push('slirp4netns');
-  const installed = await Promise.all(installers.map(({ program }) => isInstalled(program)));
-  const installer = installers[installed.indexOf(true)];
+  const installerPresence = await Promise.all(installers.map(({ program }) => isInstalled(program)));
+  const installer = installers[installerPresence.indexOf(true)];
   const packageList = [...new Set(packages.map((name) => installer?.packages[name] ?? name))].join(' ');
   const advice = installer
     ? `Run: ${uid === 0 ? '' : 'sudo '}${installer.command} ${packageList}`

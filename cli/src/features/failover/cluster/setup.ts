@@ -40,7 +40,7 @@ export class ClusterSetup {
   readonly #options: SetupOptions;
   /** The StorageClasses that the test provides, each with the class that it replaced. */
   readonly #replaced = new Map<string, StorageClass | undefined>();
-  #missingClasses: string | undefined;
+  #missingClassesHint: string | undefined;
 
   constructor(session: Session, options: SetupOptions) {
     this.#session = session;
@@ -54,10 +54,10 @@ export class ClusterSetup {
   async check(): Promise<string[]> {
     const { host, dataDirectory, test } = this.#session;
     const { cluster, tls } = await clusterOf(host, dataDirectory);
-    const kubelab = `${invokedCommand(host)}${clusterFlag(host.dataDirectory, dataDirectory)}`;
+    const kubelabCommand = `${invokedCommand(host)}${clusterFlag(host.dataDirectory, dataDirectory)}`;
     const restart = cluster.containers
       ? 'KUBELAB_STRICT=true docker compose up --detach --wait'
-      : `${kubelab} down && ${kubelab} up --strict --detach`;
+      : `${kubelabCommand} down && ${kubelabCommand} up --strict --detach`;
     const supervisor = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
     let components: readonly ComponentStatus[] = [];
     const checkStrict = async () => {
@@ -69,12 +69,12 @@ export class ClusterSetup {
       }
       return test.isStrict ? requireStrict(components, restart) : undefined;
     };
-    const obstacle = await pollUntilClear(this.#session, checkStrict, statusTimeoutMs).finally(() =>
+    const problem = await pollUntilClear(this.#session, checkStrict, statusTimeoutMs).finally(() =>
       supervisor.close(),
     );
-    if (obstacle !== undefined)
+    if (problem !== undefined)
       throw new UsageError(
-        `cannot check that the cluster is strict: ${obstacle}. For details, run: ${kubelab} status`,
+        `cannot check that the cluster is strict: ${problem}. For details, run: ${kubelabCommand} status`,
       );
     if (test.isStrict && !this.#options.isTemporary) await this.#warnOfOldPods();
     const command = this.#options.command.replace(' --timings kubelab', '');
@@ -99,14 +99,14 @@ export class ClusterSetup {
    * do not mention.
    */
   rethrowWithHint(error: unknown): never {
-    if (this.#missingClasses === undefined || !(error instanceof UsageError)) throw error;
-    throw new UsageError(`${error.message.replace(/\.$/, '')}. ${this.#missingClasses}`);
+    if (this.#missingClassesHint === undefined || !(error instanceof UsageError)) throw error;
+    throw new UsageError(`${error.message.replace(/\.$/, '')}. ${this.#missingClassesHint}`);
   }
 
   /** Restores the cluster's StorageClasses. Returns an error message if that fails. */
   restore(): Promise<string | undefined> {
     return pollUntilClear(uninterruptible(this.#session), async () => {
-      for (const [name, original] of this.#replaced) await this.#replaceClass(name, original);
+      for (const [name, originalClass] of this.#replaced) await this.#replaceClass(name, originalClass);
       return undefined;
     });
   }
@@ -150,8 +150,8 @@ export class ClusterSetup {
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
     if (missingClasses.length === 0) return;
     const mapping = missingClasses.map((name) => `${name}: disk`).join(', ');
-    this.#missingClasses = `The cluster has no StorageClass ${missingClasses.join(', ')}. Use --strict, or add 'storage: { classes: { ${mapping} } }' to the scenario.`;
-    warn(this.#missingClasses);
+    this.#missingClassesHint = `The cluster has no StorageClass ${missingClasses.join(', ')}. Use --strict, or add 'storage: { classes: { ${mapping} } }' to the scenario.`;
+    warn(this.#missingClassesHint);
   }
 
   /**

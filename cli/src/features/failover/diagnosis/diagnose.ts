@@ -3,17 +3,17 @@ import { pluralize } from '@kubelab/history-service/diagnosis';
 import { shorten } from '../client/output.js';
 import type { CaseResult } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
-import { isFailure } from '../rules/judge.js';
+import { isUnplannedFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
 import { type Attempt, type Finding, type Row, rowOf } from './row.js';
 import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
 import { detectApiDependency, detectHungClient, persistentErrors } from './rules/callers.js';
-import { detectExitingContainer, killingProbe, stuckContainer } from './rules/containers.js';
-import { detectAppliedFailedWrites, lostWrites } from './rules/data.js';
+import { detectExitingContainer, detectProbeKill, stuckContainer } from './rules/containers.js';
+import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
 import { partialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
-import { downgradeTimeoutFindings, overloadedMachine, unlessOverloaded } from './rules/overload.js';
+import { downgradeTimeoutFindings, detectOverload, unlessOverloaded } from './rules/overload.js';
 import { detectFrozenEndpoint, prematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
-import { detectAbruptShutdown, detectEarlySidecar, lingeringConnections } from './rules/shutdown.js';
+import { detectAbruptShutdown, detectEarlySidecar, detectLingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
 
 type Rule = (row: Row) => Finding[];
@@ -27,10 +27,10 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
  * earlier rules have not explained. `weigh` decides between the findings of one rule.
  */
 const causeRules: readonly Rule[] = [
-  lostWrites,
+  detectLostWrites,
   detectAppliedFailedWrites,
   perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement),
-  perWorkload(killingProbe, detectExitingContainer, stuckContainer),
+  perWorkload(detectProbeKill, detectExitingContainer, stuckContainer),
   perWorkload(unreadyBystanders),
   perWorkload(totalOutage),
   perWorkload(unreadyEndpoint),
@@ -38,10 +38,10 @@ const causeRules: readonly Rule[] = [
   perWorkload(detectFrozenEndpoint),
   unlessOverloaded(perWorkload(detectAbruptShutdown, prematureEndpoint)),
   unlessOverloaded(perWorkload(partialOutage)),
-  overloadedMachine,
+  detectOverload,
   perWorkload(detectEarlySidecar),
   perWorkload(persistentErrors),
-  perWorkload(lingeringConnections),
+  perWorkload(detectLingeringConnections),
   detectApiDependency,
 ];
 
@@ -83,14 +83,14 @@ export function causeKey({ id, workload }: Pick<Cause, 'id' | 'workload'>): stri
  * finding.
  */
 function mergeRepeated(findings: readonly Finding[]): Finding[] {
-  const merged = new Map<string, Finding>();
+  const findingsByCause = new Map<string, Finding>();
   for (const finding of findings) {
-    const earlierFinding = merged.get(causeKey(finding)) ?? finding;
+    const earlierFinding = findingsByCause.get(causeKey(finding)) ?? finding;
     const bestFinding = earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
     const explainedSymptoms = [...new Set([...(earlierFinding.explainedSymptoms ?? []), ...(finding.explainedSymptoms ?? [])])];
-    merged.set(causeKey(finding), { ...bestFinding, explainedSymptoms });
+    findingsByCause.set(causeKey(finding), { ...bestFinding, explainedSymptoms });
   }
-  return [...merged.values()];
+  return [...findingsByCause.values()];
 }
 
 /**
@@ -132,14 +132,14 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
     ...(overload === undefined ? [] : [sentence(overload)]),
     ...gaps.slice(0, 1),
   ];
-  const opening = isUndecided
+  const openingSentence = isUndecided
     ? 'The row shows neither a weakness nor its absence.'
     : 'No rule fits the observations.';
   return {
     id: isUndecided ? 'undecided' : 'unknown',
     certainty: 'unknown',
     explainedSymptoms: symptoms,
-    evidence: [opening, ...contextSentences].join(' '),
+    evidence: [openingSentence, ...contextSentences].join(' '),
     advice: isUndecided
       ? 'Remove that obstacle, and rerun the row.'
       : "Compare the client's log with the pod logs and the Events, which --report saves.",
@@ -157,8 +157,8 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   const fault = result.faults.at(-1);
   // For an unplanned failure, `explains` holds only the final errors. The text reports all errors that the
   // client saw.
-  const isLasting = fault !== undefined && isFailure(fault) && explains.length > row.symptoms.length / 2;
-  const reportedErrors = isLasting
+  const isPersistent = fault !== undefined && isUnplannedFailure(fault) && explains.length > row.symptoms.length / 2;
+  const reportedErrors = isPersistent
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')
     : errors;
   const counts = new Map<string, number>();
@@ -168,9 +168,9 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
     .sort(([, a], [, b]) => b - a)
     .slice(0, 2)
     .map(([message, count]) => (counts.size === 1 ? shorten(message) : `${count} x ${shorten(message)}`));
-  const lastMs = (reportedErrors.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
+  const lastErrorAfterMs = (reportedErrors.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
   const lastErrorText =
-    isLasting && lastMs > 0 ? `, the last one ${humanDuration(lastMs)} after the fault began` : '';
+    isPersistent && lastErrorAfterMs > 0 ? `, the last one ${humanDuration(lastErrorAfterMs)} after the fault began` : '';
   return `${pluralize(reportedErrors.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
 }
 

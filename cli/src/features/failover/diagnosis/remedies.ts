@@ -54,7 +54,7 @@ export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed:
 }
 
 /** Returns a request that the server is known to handle, taken from another probe or from its callers. */
-export function knownRequest(
+export function findKnownRequest(
   row: Row,
   workload: WorkloadRecord,
   prefers: 'probe' | 'caller',
@@ -86,7 +86,7 @@ export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: P
  * readiness probe would make all replicas unready whenever a dependency fails.
  */
 export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
-  const handler = knownRequest(row, workload, 'caller');
+  const handler = findKnownRequest(row, workload, 'caller');
   const advice = 'Use a startup or readiness probe that succeeds only when the server can handle requests.';
   if (handler === undefined || dependenciesOf(row, workload).length === 0)
     return { advice, changes: setReadinessProbe(row, workload, handler) };
@@ -99,7 +99,7 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
 
 export function addReadinessProbe(row: Row, workload: WorkloadRecord): Remedy {
   const { port } = serverOf(row, workload);
-  const handler = knownRequest(row, workload, 'probe') ?? (port ? { tcpSocket: { port } } : undefined);
+  const handler = findKnownRequest(row, workload, 'probe') ?? (port ? { tcpSocket: { port } } : undefined);
   return {
     advice: 'Add a readiness probe that needs a response from the server, preferably from a health endpoint.',
     changes: setReadinessProbe(row, workload, handler),

@@ -4,7 +4,7 @@ import { ClientLog } from '../client/log.js';
 import { findGaps, healthyMs, stallMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period, RuleName } from '../contract.js';
 import type { Evidence } from '../evidence/contract.js';
-import { isFailure } from '../rules/judge.js';
+import { isUnplannedFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
 
 /** If the client did not recover, only errors from this long before the end of the fault are diagnosed. */
@@ -80,7 +80,7 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
   return faults.flatMap((fault, index): Period[] => {
     const whole = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
     if (hasOtherFailure) return [whole];
-    if (!isFailure(fault)) return violates(result, 'no-errors', 'recovers', 'stays-up') ? [whole] : [];
+    if (!isUnplannedFailure(fault)) return violates(result, 'no-errors', 'recovers', 'stays-up') ? [whole] : [];
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(whole.toMs, endMs);
@@ -120,7 +120,7 @@ export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number
 /** The duration of the slowest operation before the first fault. */
 export function requestSeconds({ attempts, startMs }: Row): number {
   const baselineAttempts = attempts.filter(({ result, toMs }) => result === 'ok' && toMs < startMs);
-  return Math.round(baselineAttempts.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0) / 1_000);
+  return Math.round(baselineAttempts.reduce((longestMs, { fromMs, toMs }) => Math.max(longestMs, toMs - fromMs), 0) / 1_000);
 }
 
 /** Returns the most recent fault that started at or before `timeMs`. */

@@ -43,7 +43,7 @@ export function eventsOf({ events }: Evidence, pod: PodRecord, pattern: RegExp):
   );
 }
 
-export function isHit(fault: FaultPeriod | undefined, pod: PodRecord): boolean {
+export function isTargeted(fault: FaultPeriod | undefined, pod: PodRecord): boolean {
   return fault !== undefined && (fault.pods?.includes(pod.key) || (!!fault.node && fault.node === pod.node));
 }
 
@@ -55,7 +55,7 @@ export function isUnresponsive({ result }: Row, pod: PodRecord, timeMs: number):
     if (timeMs < fault.fromMs || timeMs >= (fault.healedMs ?? fault.toMs)) return false;
     if (fault.kind === 'node') return fault.node !== undefined && fault.node === pod.node;
     return (
-      fault.kind === 'unresponsive' && isHit(fault, pod) && restartsAt(timeMs) === restartsAt(fault.fromMs)
+      fault.kind === 'unresponsive' && isTargeted(fault, pod) && restartsAt(timeMs) === restartsAt(fault.fromMs)
     );
   });
 }
@@ -79,8 +79,8 @@ export function isEndpoint(
   pod: PodRecord,
   timeMs: number,
 ): boolean {
-  const latest = endpoints.findLast((change) => change.service === key && change.timeMs <= timeMs);
-  return latest?.ready.includes(pod.uid) ?? false;
+  const latestChange = endpoints.findLast((change) => change.service === key && change.timeMs <= timeMs);
+  return latestChange?.ready.includes(pod.uid) ?? false;
 }
 
 /** The periods since the first fault in which a condition on these pods or their endpoints held. */
@@ -108,7 +108,7 @@ export function periodsWhere(
 }
 
 /** The periods in which a workload that was available before had no available pod. */
-export function outagesOf(row: Row, workload: WorkloadRecord): Period[] {
+export function findOutages(row: Row, workload: WorkloadRecord): Period[] {
   const pods = podsOf(row, workload);
   const isDown = (timeMs: number): boolean => !pods.some((pod) => isAvailable(row, pod, timeMs));
   return isDown(row.startMs - 1) ? [] : periodsWhere(row, pods, isDown);
@@ -127,7 +127,7 @@ export function isInUse(row: Row, workload: WorkloadRecord): boolean {
 }
 
 /** Quotes the last error logged in the period, as a sentence with a leading space, or returns ''. */
-export function loggedError(pod: PodRecord, { fromMs, toMs }: Period): string {
+export function quoteLoggedError(pod: PodRecord, { fromMs, toMs }: Period): string {
   const logMessages = pod.logs
     .flatMap(({ lines }) => lines)
     .flatMap((line) => {

@@ -41,7 +41,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
       gaps.push(`${subject} could not be read: ${redactText(error.message).split(';')[0]}`);
       return [];
     });
-  const inNamespaces = async <T>(subject: string, read: (namespace: string) => Promise<T[]>): Promise<T[]> =>
+  const readInNamespaces = async <T>(subject: string, read: (namespace: string) => Promise<T[]>): Promise<T[]> =>
     (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
   const logs = new Map<RecordedPod, ContainerLog[]>();
   const reading = withSession(host, dataDirectory, async ({ evidence, history }) => {
@@ -52,13 +52,13 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
       signal.throwIfAborted();
       logs.set(pod, await readOrRecordGap(`The logs of ${keyOf(pod.pod)}`, readLogs(session, history, pod)));
     }
-    const services = await inNamespaces('Services', (name) => readServices(session, evidence, pods, name));
-    return [{ services, why: await inNamespaces('Findings', (name) => readFindings(evidence, name)) }];
+    const services = await readInNamespaces('Services', (name) => readServices(session, evidence, pods, name));
+    return [{ services, why: await readInNamespaces('Findings', (name) => readFindings(evidence, name)) }];
   });
   const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', reading);
   return {
-    workloads: await inNamespaces('Workloads', (name) => readWorkloads(session, name)),
-    budgets: await inNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
+    workloads: await readInNamespaces('Workloads', (name) => readWorkloads(session, name)),
+    budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
     ...liveEvidence,
     pods: pods.map((pod) => podRecord(pod, logs.get(pod) ?? [])),
     endpoints,
@@ -91,16 +91,16 @@ function podRecord(recorded: RecordedPod, logs: readonly ContainerLog[]): PodRec
 
 async function readWorkloads({ api }: Session, namespace: string): Promise<WorkloadRecord[]> {
   const lists = workloadKinds.map(async (kind) => {
-    const info = kindInfo({ kind: { group: 'apps', version: 'v1', kind } });
-    const { items } = await api.for<Deployment>(info).list({ namespace });
+    const resourceKind = kindInfo({ kind: { group: 'apps', version: 'v1', kind } });
+    const { items } = await api.for<Deployment>(resourceKind).list({ namespace });
     return items.map((item) => workloadRecord({ ...item, kind }));
   });
   return (await Promise.all(lists)).flat();
 }
 
 async function readBudgets({ api }: Session, namespace: string): Promise<BudgetRecord[]> {
-  const info = kindInfo({ kind: { group: 'policy', version: 'v1', kind: 'PodDisruptionBudget' } });
-  const { items } = await api.for<PodDisruptionBudget>(info).list({ namespace });
+  const resourceKind = kindInfo({ kind: { group: 'policy', version: 'v1', kind: 'PodDisruptionBudget' } });
+  const { items } = await api.for<PodDisruptionBudget>(resourceKind).list({ namespace });
   return items.map((budget) => ({
     ...idOf(budget),
     spec: budget.spec ?? {},
@@ -166,8 +166,8 @@ async function readFindings(evidence: LiveEvidence, namespace: string): Promise<
       if (rolloutObstacle(object) === undefined) continue;
       const workload = { ...idOf(object), kind };
       const { findings } = await diagnoseObject(evidence, workload);
-      for (const { links } of findings.filter(isProblem)) {
-        const sentences = links.map((link) => printable(redactText(`${nameOf(link)} ${link.text}.`)));
+      for (const { links: causeChain } of findings.filter(isProblem)) {
+        const sentences = causeChain.map((link) => printable(redactText(`${nameOf(link)} ${link.text}.`)));
         problems.push({ workload, sentences });
       }
     }

@@ -103,8 +103,8 @@ export class Recorder {
     }
     const { changes = [], sockets = [] } = recordedPod ?? {};
     const podIP = pod.status?.podIP ?? recordedPod?.pod.status?.podIP;
-    const latest = { ...pod, status: { ...pod.status, podIP } };
-    this.pods.set(pod.metadata.uid, { pod: latest, changes, sockets, removedMs });
+    const latestPod = { ...pod, status: { ...pod.status, podIP } };
+    this.pods.set(pod.metadata.uid, { pod: latestPod, changes, sockets, removedMs });
     this.#appendIfChanged(changes, podChange(pod, this.#nowMs()), changes.at(-1), changesPerPodMax);
   }
 

@@ -95,14 +95,14 @@ export function podChange(pod: Pod, timeMs: number): PodChange {
 }
 
 export function socketChange({ timeMs, listening, flows }: ObservedPod): SocketChange {
-  const outgoing = flows.filter(({ direction }) => direction === 'out');
+  const outgoingFlows = flows.filter(({ direction }) => direction === 'out');
   const peers = (list: readonly ObservedFlow[]): string[] =>
     [...new Set(list.map((flow) => flow.peerService ?? flow.peerPod ?? flow.peerAddress))].sort();
   return {
     timeMs,
     listening: listening.filter(({ protocol }) => protocol === 'TCP').map(({ port }) => port),
-    connected: peers(outgoing),
-    stalled: peers(outgoing.filter(({ stalled }) => stalled > 0)),
+    connected: peers(outgoingFlows),
+    stalled: peers(outgoingFlows.filter(({ stalled }) => stalled > 0)),
   };
 }
 

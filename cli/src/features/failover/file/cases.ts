@@ -37,11 +37,11 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
   const expect = testFormat.read(root, 'expect');
   const sharedLimits = readCommonLimits(root, expect, subject);
   const allCases = suiteFaults.flatMap((name): SuiteCase[] => {
-    const specific = limitsOf(faultLimits.read(expect, name));
-    const isFailure = !plannedFaults.includes(name) && name !== 'api-outage';
+    const specific = readLimits(faultLimits.read(expect, name));
+    const isUnplannedFailure = !plannedFaults.includes(name) && name !== 'api-outage';
     const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...sharedLimits, ...specific };
-    const outlastingMs = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
-    const observationMs = isFailure ? observationsMs.afterFailure : observationsMs.otherwise;
+    const durationMsMin = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
+    const observationMs = isUnplannedFailure ? observationsMs.afterFailure : observationsMs.otherwise;
     const settings = {
       name,
       limits,
@@ -52,7 +52,7 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
       observationMs: suiteFormat.read(suite, 'observation') ?? (isStrict ? observationMs : 0),
       durationMs:
         suiteFormat.read(suite, 'duration') ??
-        (isStrict && isFailure ? 0 : Math.max(defaultDurationMs, outlastingMs)),
+        (isStrict && isUnplannedFailure ? 0 : Math.max(defaultDurationMs, durationMsMin)),
     };
     return casesForFault(name, subject, suite).map((row) => ({ ...settings, ...row }));
   });
@@ -110,7 +110,7 @@ export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettin
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
     const undone = steps.find(
-      (step, index) => isUndone(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallMs,
+      (step, index) => isRevertedByCleanup(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallMs,
     );
     if (undone !== undefined)
       throw errorAt(
@@ -133,7 +133,7 @@ export function isDisruptive(step: Step): boolean {
 }
 
 /** Whether the cleanup after the last step may revert this step. */
-function isUndone(step: Step): boolean {
+function isRevertedByCleanup(step: Step): boolean {
   return step.do === 'apply' || step.do === 'outOfService' || (step.do === 'patch' && step.isTemporary);
 }
 
@@ -141,9 +141,9 @@ function isUndone(step: Step): boolean {
  * Returns the minimum time for which the later steps leave a change in place. A `wait` may take no time at
  * all.
  */
-function minimumLifetimeMs(change: Step, later: readonly Step[]): number {
+function minimumLifetimeMs(change: Step, laterSteps: readonly Step[]): number {
   let totalMs = 0;
-  for (const step of later) {
+  for (const step of laterSteps) {
     if (step.do === 'inService' && change.do === 'outOfService' && step.node === change.node) break;
     if (step.do === 'sleep') totalMs += step.ms;
     if (step.do === 'expect') totalMs += step.expectation.forMs;
@@ -157,14 +157,14 @@ function isOpenEnded(step: Step): boolean {
 }
 
 function readCommonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: TestSettings): Limits {
-  if (client?.printsOperations) return limitsOf(expect);
+  if (client?.printsOperations) return readLimits(expect);
   if (isStrict) throw fieldError(root, 'client', 'the strict rules need a client that prints its operations');
   if (root.fields.has('expect'))
     throw fieldError(root, 'expect', 'expect needs a client that prints its operations');
   return {};
 }
 
-function limitsOf(map: YamlMap): Limits {
+function readLimits(map: YamlMap): Limits {
   const limits = limitNames.map((name) => [name, limitsFormat.read(map, name)] as const);
   return Object.fromEntries(limits.filter(([, limit]) => limit !== undefined));
 }

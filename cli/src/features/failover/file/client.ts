@@ -36,8 +36,8 @@ export async function readClient(
     node: clientFormat.read(map, 'node'),
     service: clientFormat.read(map, 'service'),
   };
-  if (kind === 'job') return { ...commonFields, template: await jobTemplate(folder, map) };
-  if (kind === 'image') return { ...commonFields, template: { spec: { containers: [imageContainer(map)] } } };
+  if (kind === 'job') return { ...commonFields, template: await readJobTemplate(folder, map) };
+  if (kind === 'image') return { ...commonFields, template: { spec: { containers: [readImageContainer(map)] } } };
   const url = probeUrl(map, kind);
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const route = kind === 'http' ? routeFor(objects, url) : undefined;
@@ -104,7 +104,7 @@ function probeContainer(map: YamlMap, url: URL, usesIngress: boolean): Container
   return { name: 'client', image: 'kubelab/probe', args: [JSON.stringify(probe).replaceAll('$', '\\u0024')] };
 }
 
-function imageContainer(map: YamlMap): Container {
+function readImageContainer(map: YamlMap): Container {
   return {
     name: 'client',
     image: clientFormat.read(map, 'image'),
@@ -114,7 +114,7 @@ function imageContainer(map: YamlMap): Container {
   };
 }
 
-async function jobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplateSpec> {
+async function readJobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplateSpec> {
   const isJob = (object: KubeObject): object is Job => object.kind === 'Job';
   const [job, extraObject] = await readManifestItem(folder, clientFormat.read(map, 'job') ?? map);
   if (job === undefined || extraObject !== undefined || !isJob(job))

@@ -13,7 +13,7 @@ import { fieldError } from './values.js';
  * A test with a client checks the application rather than the control plane, so one replica of each component
  * is enough.
  */
-const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
+const minimalControlPlane = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const defaultNodeCount = 3;
 
 /**
@@ -40,7 +40,7 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
     );
   const hasClient = root.fields.has('client');
   const cluster: Record<string, unknown> = {
-    ...(hasClient && lightCluster),
+    ...(hasClient && minimalControlPlane),
     ...propertiesOf(plainValue(map)),
     ...Object.fromEntries(options.map(({ name, text }) => [name, text])),
     runtime: 'namespace',

@@ -7,7 +7,7 @@ import { parseRate } from '@kubelab/chaos';
 import {
   errorAt,
   type failoverFields,
-  itemsOf,
+  requireItems,
   plainValue,
   requiredText,
 } from '@kubelab/chaos-engine/scenario';
@@ -219,7 +219,7 @@ function parsePercentage(node: YamlNode, name: string): number {
 
 function parseFaults(_: YamlNode, name: string, suite: YamlMap): readonly SuiteFault[] {
   const faults: SuiteFault[] = [];
-  for (const item of itemsOf(suite, name, suiteFaults.length)) {
+  for (const item of requireItems(suite, name, suiteFaults.length)) {
     const fault = suiteFaults.find((known) => known === plainValue(item));
     if (fault === undefined) throw errorAt(item, `the faults of the suite are ${suiteFaults.join(', ')}`);
     if (faults.includes(fault)) throw errorAt(item, `${fault} is listed twice`);

@@ -20,14 +20,14 @@ import {
 import {
   errorAt,
   fieldOf,
-  objectOf,
+  toKubeObject,
   plainValue,
   rejectUnknownFields,
   textOf,
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { valueAt } from '@kubelab/world/helpers';
-import { detectSource, manifestFiles } from '../install/layout.js';
+import { detectSource, listManifestFiles } from '../install/layout.js';
 import { existingPath, optionalItems, stringOf, type TestFolder } from './values.js';
 
 const chartFields = ['chart', 'release', 'values', 'set'];
@@ -49,7 +49,7 @@ export interface Chart {
  */
 export interface Renderer {
   renderChart(chart: Chart): Promise<KubeObject[]>;
-  kustomization(path: string): Promise<KubeObject[]>;
+  renderKustomization(path: string): Promise<KubeObject[]>;
   standardInput(): Promise<KubeObject[]>;
 }
 
@@ -76,10 +76,10 @@ export async function readManifestItem(
   if (node.is === 'scalar')
     return readObjects(folder, node.value === '-' ? '-' : await existingPath(folder, node));
   if (node.is === 'map' && node.fields.has('chart')) return readChartObjects(folder, node);
-  const object = objectOf(node);
+  const object = toKubeObject(node);
   if (!isKubeObject(object))
     throw errorAt(node, 'expected a path, a chart, or an object with apiVersion, kind and metadata');
-  return installedObjects([object], undefined, () => node);
+  return objectsToInstall([object], undefined, () => node);
 }
 
 async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<KubeObject[]> {
@@ -105,11 +105,11 @@ export async function readObjects(
   if (type === 'file' || type === 'folder') {
     const objects: KubeObject[] = [];
     let parsedCount = 0;
-    for (const file of type === 'file' ? [path] : await manifestFiles(disk, path)) {
+    for (const file of type === 'file' ? [path] : await listManifestFiles(disk, path)) {
       const parse = (text: string): KubeObject[] => {
         const parsedObjects = parseManifests(withoutHelmPreamble(text));
         parsedCount += parsedObjects.length;
-        return installedObjects(parsedObjects, file, nodeFinder(text));
+        return objectsToInstall(parsedObjects, file, createNodeFinder(text));
       };
       objects.push(...parseUserFile(file, await readUserBytes(disk, file), parse));
     }
@@ -118,7 +118,7 @@ export async function readObjects(
   }
   if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');
   if (type === 'input') return renderer.standardInput();
-  if (type === 'kustomization') return renderer.kustomization(path);
+  if (type === 'kustomization') return renderer.renderKustomization(path);
   const { release = await releaseName(disk, path), values = [], set = [] } = chart;
   return renderer.renderChart({ path, release, namespace, values, set, kubernetesVersion });
 }
@@ -139,7 +139,7 @@ async function releaseName(disk: Disk, chart: string): Promise<string> {
 }
 
 export function parseObjects(text: string): KubeObject[] {
-  return installedObjects(parseManifests(withoutHelmPreamble(text)), undefined, nodeFinder(text));
+  return objectsToInstall(parseManifests(withoutHelmPreamble(text)), undefined, createNodeFinder(text));
 }
 
 /**
@@ -154,7 +154,7 @@ function withoutHelmPreamble(text: string): string {
  * Resolves `generateName` and validates the objects. Drops the Helm hooks for tests, upgrades and deletion,
  * which `helm template` prints but `helm install` skips.
  */
-export function installedObjects(
+export function objectsToInstall(
   objects: readonly KubeObject[],
   file: string | undefined,
   findNode?: (object: KubeObject) => YamlNode | undefined,
@@ -192,7 +192,7 @@ function withName(object: KubeObject): KubeObject {
   };
 }
 
-function nodeFinder(text: string): (object: KubeObject) => YamlNode | undefined {
+function createNodeFinder(text: string): (object: KubeObject) => YamlNode | undefined {
   return ({ kind, metadata }) =>
     yamlNodes(text).find((node) => {
       const value = plainValue(node);

@@ -110,7 +110,7 @@ async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions
     isStrict,
     cluster: clusterOf(root, folder.path, isStrict),
     storage: readStorage(root),
-    images: await imagesOf(folder, root),
+    images: await readImages(folder, root),
     timeoutMs: testFormat.read(root, 'timeout'),
     setupTimeoutMs: testFormat.read(root, 'setupTimeout'),
     skipsUnknownKinds: testFormat.read(root, 'skipUnknownKinds'),
@@ -156,7 +156,7 @@ function requireWorkload(
     );
 }
 
-function imagesOf(folder: TestFolder, root: YamlMap): Promise<FailoverTest['images']> {
+function readImages(folder: TestFolder, root: YamlMap): Promise<FailoverTest['images']> {
   return Promise.all(
     testFormat.read(root, 'images').map(async (item) => {
       if (item.is !== 'map') return { path: await existingPath(folder, item), name: undefined };

@@ -4,7 +4,7 @@
  */
 import { isAbsolute, join } from 'node:path';
 import type { YamlMap, YamlNode } from '@kubelab/api';
-import { errorAt, fieldOf, itemsOf, plainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
+import { errorAt, fieldOf, requireItems, plainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
 import type { Disk } from '@kubelab/world';
 
 const itemsMax = 100;
@@ -27,7 +27,7 @@ export function mapOf(parent: YamlMap, field: string, allowedKeys?: readonly str
 export function optionalItems(map: YamlMap, field: string): readonly YamlNode[] {
   const node = fieldOf(map, field);
   const isEmpty = node === undefined || (node.is === 'list' && node.items.length === 0);
-  return isEmpty ? [] : itemsOf(map, field, itemsMax);
+  return isEmpty ? [] : requireItems(map, field, itemsMax);
 }
 
 export function stringOf(node: YamlNode, fieldName: string): string {

@@ -67,11 +67,11 @@ export function patchesOf(causes: readonly Cause[], manifests: Manifests): Patch
     const { kind, name, namespace } = target;
     const file = `fixes/${kind.toLowerCase()}-${name}${namespace === manifests.namespace ? '' : `_${namespace}`}.yaml`;
     const original = findManifest(manifests, target);
-    const info = findResourceByName(kind);
+    const kindInfo = findResourceByName(kind);
     // kustomize finds the object only if the patch names the namespace as the manifest does.
     const patchNamespace = original ? original.metadata.namespace : namespace !== 'default' && namespace;
     const object = {
-      apiVersion: original?.apiVersion ?? [info?.group, info?.version].filter(Boolean).join('/'),
+      apiVersion: original?.apiVersion ?? [kindInfo?.group, kindInfo?.version].filter(Boolean).join('/'),
       kind,
       metadata: { name, ...(patchNamespace && { namespace: patchNamespace }) },
       spec: mergePatches(patches.get(file)?.object.spec, spec, ''),

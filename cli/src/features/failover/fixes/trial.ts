@@ -39,14 +39,14 @@ export async function tryFixes(
   const reruns: CaseResult[] = [];
   // The reruns that revealed a problem which an earlier problem had masked.
   const masked: CaseResult[] = [];
-  const runAttempt = async (isLast: boolean): Promise<readonly Patch[] | undefined> => {
+  const runAttempt = async (isLastAttempt: boolean): Promise<readonly Patch[] | undefined> => {
     reruns.length = 0;
     cluster.progress(`reinstalling with ${patches.map(({ file }) => file).join(', ')}`);
     await cluster.install(applyPatches(test, patches));
     for (const id of queue) {
       const result = await cluster.runCase(id);
       const nextPatches = suggestFixes(test, [...results, ...masked, result]).patches;
-      if (!isLast && JSON.stringify(nextPatches) !== JSON.stringify(patches)) {
+      if (!isLastAttempt && JSON.stringify(nextPatches) !== JSON.stringify(patches)) {
         masked.push(result);
         // Move the cases that have already been rerun to the end, because they are the least likely to reveal
         // another problem.

@@ -25,7 +25,7 @@ export async function describeFailedContainer(session: Session, pods: readonly P
     const failedContainer = statusesOf(pod).find(exitCodeOf);
     if (failedContainer === undefined) continue;
     const redact = await redactorFor(session.api, pod);
-    const log = await logLines(session, pod, failedContainer).catch((error: unknown) => {
+    const log = await readLogLines(session, pod, failedContainer).catch((error: unknown) => {
       if (error instanceof ApiError) return [`(its log could not be read: ${error.message})`];
       throw error;
     });
@@ -35,7 +35,7 @@ export async function describeFailedContainer(session: Session, pods: readonly P
   return '';
 }
 
-async function logLines(
+async function readLogLines(
   { api, signal }: Session,
   { metadata }: Pod,
   { name, state }: ContainerStatus,

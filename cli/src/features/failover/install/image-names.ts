@@ -10,7 +10,7 @@ const suggestionsMax = 3;
  * Returns the canonical short form of an image name, such as `nginx:latest`. Undefined if the name is
  * invalid.
  */
-export function imageName(text: string): string | undefined {
+export function normalizeImageName(text: string): string | undefined {
   try {
     return familiarName(formatReference(parseReference(text)));
   } catch (error) {
@@ -20,7 +20,7 @@ export function imageName(text: string): string | undefined {
 }
 
 export function imagesOf(templates: readonly PodTemplateSpec[]): Set<string> {
-  return new Set(templates.flatMap(containersOf).flatMap(({ image }) => imageName(image ?? '') ?? []));
+  return new Set(templates.flatMap(containersOf).flatMap(({ image }) => normalizeImageName(image ?? '') ?? []));
 }
 
 export function repositoryOf(name: string): string {

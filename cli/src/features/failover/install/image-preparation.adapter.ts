@@ -6,7 +6,7 @@ import { findIdMappings, spawnInNamespaces } from '@kubelab/supervisor/rootless'
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import { withLocalImages } from '../../images/image-access.js';
-import { imageName } from './image-names.js';
+import { normalizeImageName } from './image-names.js';
 import { type ImageSession, LocalImages } from './local-images.js';
 import { containersOf, isWorkload, podTemplateOf } from './objects.js';
 
@@ -33,12 +33,12 @@ export class ImagePreparation {
   async start(): Promise<void> {
     const { host, dataDirectory } = this.#session;
     if (!preparesImages(this.#session.test)) return;
-    const local = new LocalImages(this.#session, {
+    const localImages = new LocalImages(this.#session, {
       exists: async () => true,
       use: (work) => withLocalImages(host, dataDirectory, work),
     });
-    await local.load();
-    const imageNames = await this.#neededImages(local);
+    await localImages.load();
+    const imageNames = await this.#neededImages(localImages);
     if (imageNames.length > 0) await this.#startUnpacker(imageNames);
   }
 
@@ -50,19 +50,19 @@ export class ImagePreparation {
    * Returns the images that the setup waits for. Images that are already in the store come first, because
    * they need no download.
    */
-  async #neededImages(local: LocalImages): Promise<string[]> {
+  async #neededImages(localImages: LocalImages): Promise<string[]> {
     const { host, test } = this.#session;
-    const stored = await local.storedNames();
+    const stored = await localImages.storedNames();
     const workloadsAndJobs = test.objects.filter(
       (object) => (isWorkload(object) || object.kind === 'Job') && valueAt(object, 'spec', 'replicas') !== 0,
     );
     const containers = [...workloadsAndJobs.map(podTemplateOf), test.client?.template ?? {}].flatMap(containersOf);
     const imageNames: string[] = [];
     for (const { image = '', imagePullPolicy } of containers) {
-      const name = imageName(image);
+      const name = normalizeImageName(image);
       if (name === undefined || imageNames.includes(name)) continue;
       if (stored.includes(name)) imageNames.unshift(name);
-      else if (imagePullPolicy !== 'Never' && !(await host.world.disk.exists(local.builtInFolder(name))))
+      else if (imagePullPolicy !== 'Never' && !(await host.world.disk.exists(localImages.builtInFolder(name))))
         imageNames.push(name);
     }
     return imageNames;
@@ -75,7 +75,7 @@ export class ImagePreparation {
     await host.world.disk.makeDirectory(store, { private: true });
     try {
       this.#unpacker = await spawnInNamespaces({
-        ids: host.uid === 0 ? undefined : await findIdMappings(),
+        idMappings: host.uid === 0 ? undefined : await findIdMappings(),
         command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...imageNames],
         env: host.childEnv,
         workingDirectory: host.root,

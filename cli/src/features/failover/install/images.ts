@@ -9,7 +9,7 @@ import { UsageError } from '@kubelab/terminal';
 import { readRegistryCredentials } from '../../images/docker-login.js';
 import { hasImageStore, withImages } from '../../images/image-access.js';
 import { isSetupError, type Session } from '../session.js';
-import { imageName, imagesOf, similarImages } from './image-names.js';
+import { normalizeImageName, imagesOf, similarImages } from './image-names.js';
 import { LocalImages, type StoreAccess } from './local-images.js';
 import { runTool, ToolError, usesWrapper } from './user-tools.js';
 
@@ -20,7 +20,7 @@ export class TestImages {
    */
   readonly #pulled = new Set<string>();
   readonly #store: StoreAccess;
-  readonly #local: LocalImages;
+  readonly #localImages: LocalImages;
   #isLoaded: boolean;
 
   constructor(session: Session) {
@@ -30,13 +30,13 @@ export class TestImages {
       exists: () => hasImageStore(host.world, dataDirectory),
       use: (work) => withImages(host, dataDirectory, work),
     };
-    this.#local = new LocalImages(session, this.#store);
+    this.#localImages = new LocalImages(session, this.#store);
     this.#isLoaded = session.hasLocalImages === true;
   }
 
   /** Loads the archives and the local images, once. Rejects with UsageError. */
   async load(): Promise<void> {
-    if (!this.#isLoaded) await this.#local.load();
+    if (!this.#isLoaded) await this.#localImages.load();
     this.#isLoaded = true;
   }
 
@@ -48,8 +48,8 @@ export class TestImages {
     const { test, host, api } = this.#session;
     const template = test.client?.template ?? {};
     for (const name of imagesOf([template])) {
-      if (await host.world.disk.exists(this.#local.builtInFolder(name))) continue;
-      if (!(await this.#store.exists()) || (await this.#local.storedNames()).includes(name)) continue;
+      if (await host.world.disk.exists(this.#localImages.builtInFolder(name))) continue;
+      if (!(await this.#store.exists()) || (await this.#localImages.storedNames()).includes(name)) continue;
       const account = await api
         .for<ServiceAccount>(serviceAccountKind)
         .get(test.namespace, template.spec?.serviceAccountName || 'default')
@@ -63,7 +63,7 @@ export class TestImages {
    * its image is unavailable.
    */
   async resolve(image: string, { reason = '', message = '' }): Promise<void> {
-    const name = imageName(image) ?? image;
+    const name = normalizeImageName(image) ?? image;
     if (reason === 'InvalidImageName') throw new UsageError(message);
     if (reason === 'ErrImageNeverPull') throw await this.#unavailableError(name, message);
     if (!['ErrImagePull', 'ImagePullBackOff'].includes(reason) || this.#pulled.has(name)) return;
@@ -76,12 +76,12 @@ export class TestImages {
    * message if that fails.
    */
   async remove(): Promise<string | undefined> {
-    if (this.#local.pinned.size === 0) return undefined;
+    if (this.#localImages.pinned.size === 0) return undefined;
     try {
       const { items } = await this.#session.api.for<Pod>(podKind).list();
       const used = imagesOf(items.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
-      const unused = (await this.#local.storedNames()).filter(
-        (name) => this.#local.pinned.has(name) && !used.has(name),
+      const unused = (await this.#localImages.storedNames()).filter(
+        (name) => this.#localImages.pinned.has(name) && !used.has(name),
       );
       await this.#store.use((images) => images.remove(unused));
       return undefined;
@@ -94,7 +94,7 @@ export class TestImages {
   async #pull(name: string): Promise<void> {
     this.#session.progress(`pulling image ${name}`);
     try {
-      await this.#local.withProgress(`pulling image ${name}`, () => this.#pullWithLogin(name));
+      await this.#localImages.withProgress(`pulling image ${name}`, () => this.#pullWithLogin(name));
       this.#pulled.add(name);
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof ToolError)) throw error;
@@ -111,19 +111,19 @@ export class TestImages {
     const pin = credentials !== undefined;
     try {
       await this.#store.use((images) => images.pull(name, credentials, { pin }));
-      if (pin) this.#local.pinned.add(name);
+      if (pin) this.#localImages.pinned.add(name);
     } catch (error) {
       if (!(error instanceof UsageError && usesWrapper(host))) throw error;
       // This command runs in a container that lacks the user's registry login, so let the host's Docker pull
       // the image.
       await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
-      if (!(await this.#local.copyFromEngine(name))) throw error;
+      if (!(await this.#localImages.copyFromEngine(name))) throw error;
     }
   }
 
   async #unavailableError(name: string, cause: string): Promise<UsageError> {
-    const builtInFolders = await this.#session.host.world.disk.list(this.#local.builtInFolder('kubelab'));
-    const stored = (await this.#store.exists()) ? await this.#local.storedNames() : [];
+    const builtInFolders = await this.#session.host.world.disk.list(this.#localImages.builtInFolder('kubelab'));
+    const stored = (await this.#store.exists()) ? await this.#localImages.storedNames() : [];
     const similar = similarImages(name, [...stored, ...builtInFolders.map((folder) => `kubelab/${folder}`)]);
     const suggestion = similar.length > 0 ? ` Similar images: ${similar.join(', ')}.` : '';
     return new UsageError(

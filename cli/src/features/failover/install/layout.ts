@@ -38,7 +38,7 @@ export async function listFolder(disk: Disk, path: string): Promise<string[] | u
  * Lists the Kubernetes manifests in a folder. Omits other YAML and JSON files, such as scenarios, Helm values
  * and package.json.
  */
-export async function manifestFiles(disk: Disk, folder: string): Promise<string[]> {
+export async function listManifestFiles(disk: Disk, folder: string): Promise<string[]> {
   const files: string[] = [];
   for (const name of await disk.list(folder)) {
     const path = join(folder, name);

@@ -38,7 +38,7 @@ export function containersOf({ spec }: PodTemplateSpec): Container[] {
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
 }
 
-export function inNamespace<T extends KubeObject>(object: T, fallback: string): T {
+export function withDefaultNamespace<T extends KubeObject>(object: T, fallback: string): T {
   return { ...object, metadata: { ...object.metadata, namespace: object.metadata.namespace || fallback } };
 }
 

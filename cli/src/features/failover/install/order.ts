@@ -21,14 +21,14 @@ export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInst
 export function phasesOf(objects: readonly KubeObject[], namespace: string): Phases {
   const isInFirstPhase = ({ kind }: KubeObject): boolean => firstPhaseKinds.includes(kind);
   const usedNamespaces = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
-  const namespaces = [...usedNamespaces]
+  const missingNamespaces = [...usedNamespaces]
     .filter((name) => !objects.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name))
     .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
   const laterObjects = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));
   const hooksForPhase = (name: string): KubeObject[] =>
     laterObjects.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
-    first: [...namespaces, ...objects.filter(isInFirstPhase)],
+    first: [...missingNamespaces, ...objects.filter(isInFirstPhase)],
     preInstall: hooksForPhase('pre-install'),
     main: laterObjects.filter((object) => !hooksOf(object).some((name) => /^(pre|post)-install$/.test(name))),
     postInstall: hooksForPhase('post-install'),

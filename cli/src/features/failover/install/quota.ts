@@ -4,12 +4,12 @@
  */
 import { type KubeObject, type LimitRange, quantityValue, type ResourceQuota } from '@kubelab/api';
 import type { FailoverTest } from '../contract.js';
-import { inNamespace, ofKind } from './objects.js';
+import { withDefaultNamespace, ofKind } from './objects.js';
 
-/** In cores and bytes. With less than `least` as its limit, the probe would distort the results. */
+/** In cores and bytes. With less than `limitMin` as its limit, the probe would distort the results. */
 const probeNeeds = {
-  cpu: { request: 0.05, limit: 1, least: 0.1 },
-  memory: { request: 64 * 2 ** 20, limit: 256 * 2 ** 20, least: 64 * 2 ** 20 },
+  cpu: { request: 0.05, limit: 1, limitMin: 0.1 },
+  memory: { request: 64 * 2 ** 20, limit: 256 * 2 ** 20, limitMin: 64 * 2 ** 20 },
 };
 
 type ProbeResources = Record<'requests' | 'limits', Record<string, string>>;
@@ -25,7 +25,7 @@ export function probeResources(
       rules.flatMap((rule) => rule[field]?.[name] ?? []).map(amountOf);
     const remainingQuota = quotas.flatMap(({ status }) => {
       const [hard, used] = [status?.hard, status?.used].map((amounts) => amounts?.[`limits.${name}`]);
-      return hard === undefined ? [] : [Math.max(needs.least, amountOf(hard) - amountOf(used))];
+      return hard === undefined ? [] : [Math.max(needs.limitMin, amountOf(hard) - amountOf(used))];
     });
     const limit = Math.max(Math.min(needs.limit, ...remainingQuota, ...boundsOf('max')), ...boundsOf('min'));
     const hasRatio = boundsOf('maxLimitRequestRatio').length > 0;
@@ -42,7 +42,7 @@ export function withRoomForProbe(
   { objects, namespace, client }: FailoverTest,
 ): KubeObject {
   const isInTestNamespace = (item: KubeObject): boolean =>
-    inNamespace(item, namespace).metadata.namespace === namespace;
+    withDefaultNamespace(item, namespace).metadata.namespace === namespace;
   const [quota] = ofKind([object], 'ResourceQuota').filter(isInTestNamespace);
   if (!quota?.spec?.hard || client?.probe === undefined) return object;
   const scopes = quota.spec.scopes ?? [];

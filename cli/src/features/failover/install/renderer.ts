@@ -2,7 +2,7 @@ import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/
 import { buildKustomization, KubectlError, userFiles } from '@kubelab/kubectl';
 import { parseUserFile, UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../../../host/command-host.js';
-import { type Chart, installedObjects, parseObjects, type Renderer } from '../file/manifests.js';
+import { type Chart, objectsToInstall, parseObjects, type Renderer } from '../file/manifests.js';
 import { runTool, type ToolCall, ToolError } from './user-tools.js';
 
 /**
@@ -11,18 +11,18 @@ import { runTool, type ToolCall, ToolError } from './user-tools.js';
  */
 export function createRenderer(host: CommandHost, versionFlag?: string): Renderer {
   const results = new Map<string, Promise<KubeObject[]>>();
-  const once = (key: string, render: () => Promise<KubeObject[]>): Promise<KubeObject[]> => {
+  const renderOnce = (key: string, render: () => Promise<KubeObject[]>): Promise<KubeObject[]> => {
     const result = results.get(key) ?? render();
     results.set(key, result);
     return result;
   };
   return {
     standardInput: () =>
-      once('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
-    kustomization: (path) => once(path, () => renderKustomization(host, path)),
+      renderOnce('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
+    renderKustomization: (path) => renderOnce(path, () => renderKustomization(host, path)),
     renderChart: (chart) => {
       const toolCall = buildHelmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
-      return once(JSON.stringify(toolCall), () => renderWith(host, toolCall, chart.path, 'cannot render the chart'));
+      return renderOnce(JSON.stringify(toolCall), () => renderWith(host, toolCall, chart.path, 'cannot render the chart'));
     },
   };
 }
@@ -45,7 +45,7 @@ function buildHelmCall({ release, path, namespace, values, set }: Chart, version
 async function renderKustomization(host: CommandHost, path: string): Promise<KubeObject[]> {
   const context = { readFiles: userFiles(host.world.disk, (name) => name) };
   try {
-    return installedObjects(await buildKustomization({ context, warn: host.terminal.progress }, path), path);
+    return objectsToInstall(await buildKustomization({ context, warn: host.terminal.progress }, path), path);
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error;
     return renderWith(host, { tool: 'kustomize', parameters: [path] }, path, error.message);

@@ -6,7 +6,7 @@ import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
 /** The most time that pulling and unpacking images may add to the setup timeout. */
-const imageMsMax = 30 * 60_000;
+const imageWaitMsMax = 30 * 60_000;
 
 /**
  * Waits for a setup step of a failover test. `findObstacle` returns what is not ready yet, or undefined when
@@ -21,25 +21,25 @@ export async function awaitSetup(
   const { clock } = session.host.world;
   const timeoutMs = session.test.setupTimeoutMs ?? session.test.timeoutMs;
   let remainingMs = timeoutMs;
-  let lastMs = clock.monotonicMs();
+  let checkedAtMs = clock.monotonicMs();
   const check = async (): Promise<string | undefined> => {
     const obstacle = await findObstacle();
     if (obstacle === undefined) return undefined;
     const waitingStates = await waitingContainers(session, obstacle);
     const transfer = waitingStates.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
-    if (transfer === undefined) remainingMs -= clock.monotonicMs() - lastMs;
+    if (transfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
     for (const state of waitingStates) await images.resolve(state.image, state);
-    lastMs = clock.monotonicMs();
+    checkedAtMs = clock.monotonicMs();
     if (remainingMs <= 0) throw notReadyError(obstacle);
     return transfer?.message ?? obstacle;
   };
-  const startedMs = lastMs;
+  const startedMs = checkedAtMs;
   for (;;) {
     const obstacle = await pollUntilClear(session, check, timeoutMs);
     if (obstacle === undefined) return;
     const nowMs = clock.monotonicMs();
     // Enforce the timeout here too, because `check` never completes while the API is unavailable.
-    if (nowMs - lastMs >= remainingMs || nowMs - startedMs >= timeoutMs + imageMsMax)
+    if (nowMs - checkedAtMs >= remainingMs || nowMs - startedMs >= timeoutMs + imageWaitMsMax)
       throw notReadyError(obstacle);
   }
 }
@@ -68,7 +68,7 @@ async function waitingContainers(
       .map(({ image }) => image),
   );
   // The pods of a workload in the manifests may still have the image of an earlier version.
-  const isListed = awaitedObjects.some((object) => obstacle.startsWith(`${titleOf(object)}:`));
+  const isManifestObject = awaitedObjects.some((object) => obstacle.startsWith(`${titleOf(object)}:`));
   const pods: Pod[] = [];
   for (const namespace of new Set([
     test.namespace,
@@ -77,10 +77,10 @@ async function waitingContainers(
     pods.push(...(await api.for<Pod>(podKind).list({ namespace })).items);
   return pods.flatMap((pod) => {
     const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-    const isAwaited = !isListed && obstacle.includes(`pod ${pod.metadata.name}:`);
+    const isBlockingPod = !isManifestObject && obstacle.includes(`pod ${pod.metadata.name}:`);
     return containersOf(pod).flatMap(({ name, image = '' }) => {
       const waiting = statuses.find((status) => status.name === name)?.state?.waiting;
-      return waiting && (isAwaited || appImages.has(image)) ? [{ image, ...waiting }] : [];
+      return waiting && (isBlockingPod || appImages.has(image)) ? [{ image, ...waiting }] : [];
     });
   });
 }

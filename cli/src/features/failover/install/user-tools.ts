@@ -74,7 +74,7 @@ async function* runDirectly(host: CommandHost, toolCall: ToolCall): AsyncGenerat
   toolCall.signal?.throwIfAborted();
   const env = Object.fromEntries(Object.entries(host.env).map(([name, value = '']) => [name, value]));
   const workingDirectory = host.resolvePath('.');
-  const child = await host.world.processes.interactive({ command, args, env, workingDirectory });
+  const child = await host.world.processes.spawnInteractive({ command, args, env, workingDirectory });
   const kill = (): void => child.kill('SIGKILL');
   const timer = host.world.timers.setTimeout(kill, toolMsMax);
   toolCall.signal?.addEventListener('abort', kill);

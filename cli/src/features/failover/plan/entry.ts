@@ -42,25 +42,25 @@ export function chooseEntry(
     );
   const { scheme, kind, name, port, path } = flagParts;
   const usesIngress = kind === 'ingress';
-  const matching = entries.filter((entry) => {
+  const matchingEntries = entries.filter((entry) => {
     const owner = (usesIngress ? entry.route?.ingress : entry.service)?.metadata;
     const hasName = owner && (!name || [owner.name, `${owner.name}.${owner.namespace}`].includes(name));
     return hasName && (port === undefined || hasPort(entry.port, port));
   });
-  const candidates = narrow(matching, [
-    ...(path === undefined ? [] : [servesPath(matching, path)]),
+  const candidates = applyPreferences(matchingEntries, [
+    ...(path === undefined ? [] : [servesPath(matchingEntries, path)]),
     ...entryPointPreferences(objects, backends),
   ]);
-  const [bestEntry] = narrow(candidates, addressPreferences);
+  const [bestEntry] = applyPreferences(candidates, addressPreferences);
   if (bestEntry === undefined) throw choiceError(`--entry ${flag} matches nothing in the manifests`, entries);
   if (!candidates.every((other) => sharesPods(bestEntry, other)))
     throw choiceError('the application has several entry points', candidates);
-  const isInferred = scheme === undefined && (path === undefined || speaksHttp(bestEntry));
+  const infersProtocol = scheme === undefined && (path === undefined || speaksHttp(bestEntry));
   return {
     ...bestEntry,
     path,
     usesIngress,
-    protocol: isInferred && !usesIngress ? bestEntry.protocol : { scheme: scheme ?? 'http' },
+    protocol: infersProtocol && !usesIngress ? bestEntry.protocol : { scheme: scheme ?? 'http' },
   };
 }
 
@@ -123,14 +123,14 @@ const addressPreferences: readonly Preference[] = [
 ];
 
 function servesPath(entries: readonly EntryPoint[], path: string): Preference {
-  const lengthOf = ({ route }: EntryPoint): number =>
+  const matchLength = ({ route }: EntryPoint): number =>
     route && path.startsWith(route.path) ? route.path.length : 0;
-  const longest = Math.max(...entries.map(lengthOf));
-  return (entry) => lengthOf(entry) === longest;
+  const longestMatch = Math.max(...entries.map(matchLength));
+  return (entry) => matchLength(entry) === longestMatch;
 }
 
 /** Applies each preference that leaves at least one entry. */
-function narrow(entries: readonly EntryPoint[], preferences: readonly Preference[]): readonly EntryPoint[] {
+function applyPreferences(entries: readonly EntryPoint[], preferences: readonly Preference[]): readonly EntryPoint[] {
   return preferences.reduce(
     (remaining, prefers) => (remaining.some(prefers) ? remaining.filter(prefers) : remaining),
     entries,

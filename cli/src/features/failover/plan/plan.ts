@@ -10,7 +10,7 @@ import { UserFileError } from '@kubelab/world';
 import { exitCodes } from '../contract.js';
 import { builtInKind, type ManifestContext, readObjects } from '../file/manifests.js';
 import type { ManifestSource } from '../install/layout.js';
-import { inNamespace, isWorkload, titleOf } from '../install/objects.js';
+import { withDefaultNamespace, isWorkload, titleOf } from '../install/objects.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';
 import { policiesFor, probeFor } from './probe.js';
@@ -42,18 +42,18 @@ interface Source extends ManifestSource {
 
 /** Rejects with UsageError, UserFileError or DiskError. */
 export async function derivePlan(context: ManifestContext, request: PlanRequest): Promise<string> {
-  const { layouts: foundSources, patches, alternatives } = await findSources(context.disk, request.app);
+  const { sources: foundSources, patches, alternatives } = await findSources(context.disk, request.app);
   if (alternatives.length > 0)
     throw ambiguousSourceError('the folder has several overlays', alternatives, request);
   const sources = await readSources({ ...context, namespace: request.namespace }, foundSources, request);
-  const layouts = sources.filter((source) => !isVariant(source, sources, request.app));
-  requireDistinct(layouts, request);
-  const manifestObjects = layouts.flatMap((source) => source.objects);
+  const selectedSources = sources.filter((source) => !isVariant(source, sources, request.app));
+  requireDistinct(selectedSources, request);
+  const manifestObjects = selectedSources.flatMap((source) => source.objects);
   for (const path of request.manifests)
     manifestObjects.push(...(await readObjects({ ...context, namespace: request.namespace }, path)));
-  const variants = sources.filter((source) => !layouts.includes(source)).map(({ path }) => path);
-  const namespace = request.namespace ?? chooseNamespace(manifestObjects, layouts);
-  const objects = manifestObjects.map((object) => inNamespace(object, namespace));
+  const variants = sources.filter((source) => !selectedSources.includes(source)).map(({ path }) => path);
+  const namespace = request.namespace ?? chooseNamespace(manifestObjects, selectedSources);
+  const objects = manifestObjects.map((object) => withDefaultNamespace(object, namespace));
   const backends = findBackends(objects);
   const entry = chooseEntry(objects, backends, request.entry);
   const workloads = workloadsBehind(entry, backends);
@@ -69,7 +69,7 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     strict: true,
     ...(namespace !== 'default' && { namespace }),
     manifests: [
-      ...layouts.map(({ type, path }) =>
+      ...selectedSources.map(({ type, path }) =>
         type === 'chart' ? { chart: pathOf(path), ...settings } : pathOf(path),
       ),
       ...request.manifests.map(pathOf),
@@ -99,20 +99,20 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
 
 async function readSources(
   context: ManifestContext,
-  layouts: readonly ManifestSource[],
+  selectedSources: readonly ManifestSource[],
   request: PlanRequest,
 ): Promise<Source[]> {
-  if (layouts.length === 0)
+  if (selectedSources.length === 0)
     throw new UserFileError(
       { file: request.app },
       'there is no manifest, kustomization or chart in this folder',
     );
-  if (request.values.length + request.set.length > 0 && !layouts.some(({ type }) => type === 'chart'))
+  if (request.values.length + request.set.length > 0 && !selectedSources.some(({ type }) => type === 'chart'))
     throw new UsageError('--values and --set need a Helm chart', exitCodes.invalid);
   const { values, set } = request;
   const sources: Source[] = [];
-  for (const layout of layouts)
-    sources.push({ ...layout, objects: await readObjects(context, layout.path, { values, set }) });
+  for (const source of selectedSources)
+    sources.push({ ...source, objects: await readObjects(context, source.path, { values, set }) });
   return sources;
 }
 
@@ -121,14 +121,14 @@ async function readSources(
  * as an alternative version of the application.
  */
 function isVariant(source: Source, sources: readonly Source[], app: string): boolean {
-  const isTop = ({ type, path }: Source): boolean =>
+  const isTopLevel = ({ type, path }: Source): boolean =>
     path === app || (type === 'file' && dirname(path) === app);
   const workloadsOf = ({ objects }: Source): string[] =>
     objects
       .filter((object) => isWorkload(object) || object.kind.startsWith('Replica'))
       .map(({ metadata }) => metadata.name);
-  const topLevelNames = sources.filter(isTop).flatMap(workloadsOf);
-  return !isTop(source) && workloadsOf(source).some((name) => topLevelNames.includes(name));
+  const topLevelNames = sources.filter(isTopLevel).flatMap(workloadsOf);
+  return !isTopLevel(source) && workloadsOf(source).some((name) => topLevelNames.includes(name));
 }
 
 /**
@@ -159,9 +159,9 @@ function unique(texts: readonly string[]): string[] {
  * Chooses the test's namespace: that of the first workload, or `default` if there is a chart or a namespaced
  * object without an explicit namespace.
  */
-function chooseNamespace(objects: readonly KubeObject[], layouts: readonly ManifestSource[]): string {
+function chooseNamespace(objects: readonly KubeObject[], selectedSources: readonly ManifestSource[]): string {
   const dependsOnDefault =
-    layouts.some(({ type }) => type === 'chart') ||
+    selectedSources.some(({ type }) => type === 'chart') ||
     objects.some((object) => builtInKind(object)?.namespaced && !object.metadata.namespace);
   return (!dependsOnDefault && objects.find(isWorkload)?.metadata.namespace) || 'default';
 }

@@ -6,7 +6,7 @@ import { type KubeObject, matchesSelector, type NetworkPolicy } from '@kubelab/a
 import { clientKey } from '../contract.js';
 import { containersOf, ofKind, podTemplateOf } from '../install/objects.js';
 import type { EntryPoint } from './entry.js';
-import { labelsOf } from './topology.js';
+import { podLabelsOf } from './topology.js';
 
 const clientLabels = { [clientKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
@@ -71,11 +71,11 @@ export function policiesFor(
     { namespaceSelector: {}, podSelector: { matchLabels: entry.usesIngress ? ingressLabels : clientLabels } },
   ];
   const policies = entry.workloads
-    .filter((workload) => isIsolated('Ingress', workload.metadata.namespace, labelsOf(workload)))
+    .filter((workload) => isIsolated('Ingress', workload.metadata.namespace, podLabelsOf(workload)))
     .map((workload) =>
       policy(
         { name: `kubelab-client-to-${workload.metadata.name}`, namespace: workload.metadata.namespace },
-        { podSelector: { matchLabels: labelsOf(workload) }, ingress: [{ from }] },
+        { podSelector: { matchLabels: podLabelsOf(workload) }, ingress: [{ from }] },
       ),
     );
   if (!isIsolated('Egress', namespace, clientLabels)) return policies;

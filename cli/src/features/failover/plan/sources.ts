@@ -8,7 +8,7 @@ import {
   listFolder,
   kustomizationFile,
   type ManifestSource,
-  manifestFiles,
+  listManifestFiles,
 } from '../install/layout.js';
 import { isWorkload } from '../install/objects.js';
 
@@ -23,7 +23,7 @@ const reportFolders = ['fixes', 'evidence'];
 const ignoredFolder = /^(\.(?!k8s$|helm$|kubernetes$).*|node_modules|vendor|venv|testdata)$/;
 
 export interface Sources {
-  readonly layouts: readonly ManifestSource[];
+  readonly sources: readonly ManifestSource[];
   /** Files with partial workloads, which only make sense as patches. */
   readonly patches: readonly string[];
   /** Overlays of the same base, from which the user must choose one. */
@@ -32,42 +32,42 @@ export interface Sources {
 
 export async function findSources(disk: Disk, path: string): Promise<Sources> {
   const root = await detectSource(disk, path);
-  if (root.type !== 'folder') return { layouts: [root], patches: [], alternatives: [] };
+  if (root.type !== 'folder') return { sources: [root], patches: [], alternatives: [] };
   const foundSources = await walk(disk, path);
-  const includes = new Map<string, string[]>();
+  const includesByFolder = new Map<string, string[]>();
   for (const { type, path } of foundSources) {
-    if (type === 'kustomization') includes.set(path, await includedBy(disk, path));
+    if (type === 'kustomization') includesByFolder.set(path, await readIncludedPaths(disk, path));
   }
-  const included = [...includes.values()].flat();
-  const layouts: ManifestSource[] = [];
+  const allIncludedPaths = [...includesByFolder.values()].flat();
+  const sources: ManifestSource[] = [];
   const patches: string[] = [];
-  for (const layout of foundSources.filter(({ path }) => !included.includes(path))) {
-    layouts.push(...(layout.type === 'folder' ? await plainSources(disk, layout, patches) : [layout]));
+  for (const source of foundSources.filter(({ path }) => !allIncludedPaths.includes(path))) {
+    sources.push(...(source.type === 'folder' ? await plainSources(disk, source, patches) : [source]));
   }
   const basesOf = (overlay: string): string[] =>
-    (includes.get(overlay) ?? []).filter((base) => !includes.get(base)?.includes(base));
-  const paths = layouts.map((layout) => layout.path);
+    (includesByFolder.get(overlay) ?? []).filter((base) => !includesByFolder.get(base)?.includes(base));
+  const paths = sources.map((source) => source.path);
   const alternatives = paths.filter((path) =>
     paths.some((other) => other !== path && basesOf(path).some((base) => basesOf(other).includes(base))),
   );
-  return { layouts, patches, alternatives };
+  return { sources, patches, alternatives };
 }
 
 async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
   const foundSources: ManifestSource[] = [];
   const visit = async (path: string, depth: number): Promise<void> => {
-    const entryNames = await listFolder(disk, path).catch(ifInaccessible);
+    const entryNames = await listFolder(disk, path).catch(ignoreInaccessible);
     if (entryNames === undefined) return;
     const isReport = entryNames.includes('report.json') && entryNames.includes('junit.xml');
-    const isKubelab = entryNames.includes('kubelab.cmd');
-    if (depth > 0 && (isKubelab || ignoredFolder.test(basename(path)))) return;
-    const layout = await detectSource(disk, path);
-    if (foundSources.push(layout) > foldersMax || depth > depthMax)
+    const isKubelabCheckout = entryNames.includes('kubelab.cmd');
+    if (depth > 0 && (isKubelabCheckout || ignoredFolder.test(basename(path)))) return;
+    const source = await detectSource(disk, path);
+    if (foundSources.push(source) > foldersMax || depth > depthMax)
       throw new UserFileError(
         { file: root },
         'there are too many subfolders; pass the folder of the manifests to --app',
       );
-    if (layout.type !== 'folder') return;
+    if (source.type !== 'folder') return;
     for (const name of entryNames) {
       if (!(isReport && reportFolders.includes(name))) await visit(join(path, name), depth + 1);
     }
@@ -77,7 +77,7 @@ async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
 }
 
 /** Ignores a path that cannot be read, such as a dangling link or the data of a database container. */
-function ifInaccessible(error: unknown): undefined {
+function ignoreInaccessible(error: unknown): undefined {
   if (error instanceof DiskError && ['notFound', 'permission'].includes(error.code)) return undefined;
   throw error;
 }
@@ -86,7 +86,7 @@ function ifInaccessible(error: unknown): undefined {
  * Returns the paths that a kustomization includes. A Component also lists its own folder, so that it is never
  * treated as a standalone source.
  */
-async function includedBy(disk: Disk, folder: string): Promise<string[]> {
+async function readIncludedPaths(disk: Disk, folder: string): Promise<string[]> {
   const file = join(folder, (await disk.list(folder)).find((name) => kustomizationFile.test(name)) ?? '');
   const { kind, resources, bases } = propertiesOf(
     parseUserFile(file, await readUserBytes(disk, file), parseFirstDocument),
@@ -104,7 +104,7 @@ async function plainSources(
   folder: ManifestSource,
   patches: string[],
 ): Promise<ManifestSource[]> {
-  const files = await manifestFiles(disk, folder.path);
+  const files = await listManifestFiles(disk, folder.path);
   const completeManifests: ManifestSource[] = [];
   for (const path of files) {
     const objects = parseUserFile(path, await readUserBytes(disk, path), (text) =>

@@ -24,7 +24,7 @@ export function runningWorkloads(objects: readonly KubeObject[]): KubeObject[] {
   );
 }
 
-export function labelsOf(workload: KubeObject): Record<string, string> {
+export function podLabelsOf(workload: KubeObject): Record<string, string> {
   return podTemplateOf(workload).metadata?.labels ?? {};
 }
 
@@ -36,7 +36,7 @@ export function findBackends(objects: readonly KubeObject[]): Backend[] {
     const matchLabels = service.spec?.selector ?? {};
     const workloads = allWorkloads.filter(
       (workload) =>
-        workload.metadata.namespace === namespace && matchesSelector({ matchLabels }, labelsOf(workload)),
+        workload.metadata.namespace === namespace && matchesSelector({ matchLabels }, podLabelsOf(workload)),
     );
     const callers = allWorkloads.filter((workload) => !workloads.includes(workload) && hostsByWorkload.get(workload)?.has(name));
     return workloads.length > 0 && Object.keys(matchLabels).length > 0

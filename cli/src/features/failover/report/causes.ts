@@ -46,7 +46,7 @@ export function explainCauses(report: TestReport): Explanation[] {
 function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseOccurrence[]]): Explanation {
   const [{ row, cause }] = group;
   const rows = report.cases.map(({ id }) => id).filter((id) => group.some((item) => item.row.id === id));
-  const isOriginal = group.some((item) => report.cases.includes(item.row));
+  const isInOriginalRun = group.some((item) => report.cases.includes(item.row));
   const title = titleOf(cause);
   const parts = partsOf({
     ...cause,
@@ -54,7 +54,7 @@ function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseO
   });
   const status = patchStatus(report, group, rows);
   return {
-    title: isOriginal ? title : `${title} (seen only after patching)`,
+    title: isInOriginalRun ? title : `${title} (seen only after patching)`,
     rows,
     parts: status === undefined ? parts : [...parts, ['Patch', status]],
   };

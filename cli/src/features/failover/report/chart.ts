@@ -25,8 +25,8 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
     ...faults.map((fault) =>
       drawBar('fault', x, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
     ),
-    ...operationBars(timeline, x, firstBucket.toMs - firstBucket.fromMs),
-    ...latencyBars(timeline, x),
+    ...drawOperationBars(timeline, x, firstBucket.toMs - firstBucket.fromMs),
+    ...drawLatencyBars(timeline, x),
     ...timeAxis(span, faults[0]?.fromMs ?? span.fromMs, x),
   );
   const legend = Object.entries({
@@ -47,10 +47,10 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
   );
 }
 
-function operationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number): Markup[] {
-  const most = Math.max(1, ...timeline.map(({ succeeded, errors }) => succeeded + errors));
+function drawOperationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number): Markup[] {
+  const countMax = Math.max(1, ...timeline.map(({ succeeded, errors }) => succeeded + errors));
   const { base } = operationsPanel;
-  const unit = operationsPanel.height / most;
+  const unit = operationsPanel.height / countMax;
   const bars = timeline.flatMap((bucket) => {
     const { succeeded, errors } = bucket;
     return [
@@ -66,12 +66,12 @@ function operationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number):
     ...bars,
     ...drawFrame(operationsPanel, {
       name: 'Operations per second',
-      maximum: String(Math.round((most * 1_000) / bucketMs)),
+      maximum: String(Math.round((countMax * 1_000) / bucketMs)),
     }),
   ];
 }
 
-function latencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
+function drawLatencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
   if (timeline.every(({ latencyMaxMs }) => latencyMaxMs === null))
     return drawFrame(latencyPanel, { name: 'No latency was reported', maximum: '' });
   const slowestMs = Math.max(1, ...timeline.map(({ latencyMaxMs }) => latencyMaxMs ?? 0));

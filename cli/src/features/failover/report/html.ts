@@ -124,12 +124,12 @@ function fixesMarkup(report: TestReport): Markup | undefined {
 }
 
 function evidenceLinks(folder: string): Markup {
-  const links = { 'Events and changes': 'events.txt', Placement: 'pods.txt', 'Pod logs': '' };
+  const fileByLabel = { 'Events and changes': 'events.txt', Placement: 'pods.txt', 'Pod logs': '' };
   return element(
     'p',
     {},
     'Evidence: ',
-    ...Object.entries(links).map(([text, file]) => element('a', { href: `${folder}/${file}` }, text)),
+    ...Object.entries(fileByLabel).map(([text, file]) => element('a', { href: `${folder}/${file}` }, text)),
   );
 }
 

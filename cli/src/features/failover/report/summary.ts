@@ -27,7 +27,7 @@ export function cellsOf(row: CaseResult): string[] {
   if (figures === null) return [id, tested, '-', '-', '-', '-', '-', result];
   const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = figures;
   const errorCount = figures.failed + figures.unknown;
-  const lost = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
+  const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
   return [
     id,
     tested,
@@ -35,7 +35,7 @@ export function cellsOf(row: CaseResult): string[] {
     `${errorCount}/${errorCount + succeeded}${errorRate ? ` (${percentText(errorRate)})` : ''}`,
     latencyP99Ms === null ? '-' : humanDuration(latencyP99Ms),
     recoveryMs === null ? 'never' : humanDuration(recoveryMs),
-    acknowledgedWrites === 0 ? '-' : lost,
+    acknowledgedWrites === 0 ? '-' : lostWritesCell,
     result,
   ];
 }

@@ -65,14 +65,14 @@ function explanationLines(terminal: Terminal, { title, rows, parts }: Explanatio
 function rowLines(result: CaseResult): string[] {
   const { id, verdict, failures, violations, notes, output, causes = [] } = result;
   const isExplained = causes.length > 0 && causes.every(({ certainty }) => certainty !== 'unknown');
-  const isCovered = (failure: string): boolean =>
+  const isCoveredByCause = (failure: string): boolean =>
     isExplained &&
     violations.some(({ rule, text }) => text === failure && ['no-errors', 'recovers'].includes(rule));
   const excerpt =
     output.length === 0 ? [] : ["last lines of the client's output:", ...output.map((line) => `  ${line}`)];
   const needsOutput = !isExplained || failures.some((text) => /^the client (exited|hung)/.test(text));
   return [
-    ...failures.filter((text) => !isCovered(text)).map((text) => `${id} failed: ${text}`),
+    ...failures.filter((text) => !isCoveredByCause(text)).map((text) => `${id} failed: ${text}`),
     ...(verdict === 'failed' && needsOutput ? [...detailsOf(result), ...excerpt] : []).map(
       (line) => `  ${line}`,
     ),

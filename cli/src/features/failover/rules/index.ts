@@ -4,5 +4,5 @@
  */
 
 export { ClientLog } from '../client/log.js';
-export { metricsOf } from '../client/metrics.js';
+export { computeClientMetrics } from '../client/metrics.js';
 export { judgeOperations, recoveredAfterMs } from './judge.js';

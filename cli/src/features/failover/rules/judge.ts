@@ -3,7 +3,7 @@
  * (docs/tasks/failover.md). Pure. The rules about pods are checked while they run, in run/recovery.ts.
  */
 import { humanDuration } from '@kubelab/chaos';
-import { limitsFor, unmetLimits } from '../client/limits.js';
+import { effectiveLimits, unmetLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
 import { type Gap, findGaps, healthyMs, stallMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
@@ -42,8 +42,8 @@ interface FaultEffect {
   readonly errorCount: number;
   /** The disturbances that began during the fault, after its healing, and in the observation period. */
   readonly gapsDuringFault: readonly Gap[];
-  readonly onReturn: readonly Gap[];
-  readonly late: readonly Gap[];
+  readonly gapsAfterHealing: readonly Gap[];
+  readonly lateGaps: readonly Gap[];
 }
 
 /** Returns at most one violation for each fault. */
@@ -61,43 +61,43 @@ function effectsOf({ operations, endMs, faults, observations }: CaseRecording): 
   const disturbances = disturbancesOf(operations, endMs);
   return mergeOverlapping(faults).map((fault, index, mergedFaults) => {
     const untilMs = mergedFaults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
-    const observedMs = observations.find(({ fromMs }) => fromMs >= fault.toMs)?.fromMs ?? untilMs;
-    const { healedMs = observedMs } = fault;
+    const observationStartMs = observations.find(({ fromMs }) => fromMs >= fault.toMs)?.fromMs ?? untilMs;
+    const { healedMs = observationStartMs } = fault;
     const gaps = disturbances.filter((gap) => gap.toMs > fault.fromMs && onsetOf(gap) < untilMs);
     return {
       fault,
       errorCount: countErrors(operations, { fromMs: fault.fromMs, toMs: untilMs }),
       gapsDuringFault: gaps.filter((gap) => onsetOf(gap) < healedMs),
-      onReturn: gaps.filter((gap) => onsetOf(gap) >= healedMs && onsetOf(gap) < observedMs),
-      late: gaps.filter((gap) => onsetOf(gap) >= observedMs),
+      gapsAfterHealing: gaps.filter((gap) => onsetOf(gap) >= healedMs && onsetOf(gap) < observationStartMs),
+      lateGaps: gaps.filter((gap) => onsetOf(gap) >= observationStartMs),
     };
   });
 }
 
 function checkNoErrors({ fault, errorCount, gapsDuringFault }: FaultEffect, recording: CaseRecording): Violation | undefined {
-  if (isFailure(fault) || recording.allowsErrors) return undefined;
+  if (isUnplannedFailure(fault) || recording.allowsErrors) return undefined;
   const subject = fault.kind === 'api' ? 'an API outage' : 'a planned operation';
   if (errorCount > 0)
     return { rule: 'no-errors', text: `${operationsText(errorCount)} failed; ${subject} must cause no errors` };
-  const stall = gapsDuringFault.find((gap) => lengthOf(gap) > (recording.limits.outage ?? interruptionMsMax));
+  const stall = gapsDuringFault.find((gap) => durationMsOf(gap) > (recording.limits.outage ?? interruptionMsMax));
   return (
     stall && {
       rule: 'no-errors',
-      text: `${subject} blocked the client for ${humanDuration(lengthOf(stall))}`,
+      text: `${subject} blocked the client for ${humanDuration(durationMsOf(stall))}`,
     }
   );
 }
 
 function checkRecovers({ fault, gapsDuringFault }: FaultEffect, recording: CaseRecording): Violation | undefined {
-  const countsErrors = isFailure(fault) || recording.limits.errorRate === undefined;
-  const lastGap = gapsDuringFault.findLast((gap) => countsErrors || lengthOf(gap) > stallMs);
+  const countsErrors = isUnplannedFailure(fault) || recording.limits.errorRate === undefined;
+  const lastGap = gapsDuringFault.findLast((gap) => countsErrors || durationMsOf(gap) > stallMs);
   return lastGap && recoveryViolation(fault, lastGap, recording);
 }
 
-function checkStaysUp({ fault, onReturn, late }: FaultEffect, { limits }: CaseRecording): Violation | undefined {
+function checkStaysUp({ fault, gapsAfterHealing, lateGaps }: FaultEffect, { limits }: CaseRecording): Violation | undefined {
   const deadlineMs = fault.toMs + Math.max(interruptionMsMax, limits.outage ?? 0);
-  const gap = [...onReturn.filter(({ toMs }) => toMs > deadlineMs), ...late].findLast(
-    (item) => limits.errorRate === undefined || lengthOf(item) > stallMs,
+  const gap = [...gapsAfterHealing.filter(({ toMs }) => toMs > deadlineMs), ...lateGaps].findLast(
+    (item) => limits.errorRate === undefined || durationMsOf(item) > stallMs,
   );
   if (gap === undefined) return undefined;
   const delay = humanDuration(gap.toMs - fault.toMs);
@@ -111,18 +111,18 @@ function checkStaysUp({ fault, onReturn, late }: FaultEffect, { limits }: CaseRe
 function recoveryViolation(fault: FaultPeriod, lastGap: Gap, expectations: Expectations): Violation | undefined {
   const { fromMs, healedMs } = fault;
   const deadlineMs = recoveryDeadlineMs(fault, expectations);
-  const lastMs = Math.min(lastGap.toMs, healedMs ?? lastGap.toMs);
-  const late: Violation = {
+  const disturbedUntilMs = Math.min(lastGap.toMs, healedMs ?? lastGap.toMs);
+  const lateViolation: Violation = {
     rule: 'recovers',
-    text: `the client still failed or stalled ${humanDuration(lastMs - fromMs)} after the fault began; it must recover within ${humanDuration(deadlineMs - fromMs)}`,
+    text: `the client still failed or stalled ${humanDuration(disturbedUntilMs - fromMs)} after the fault began; it must recover within ${humanDuration(deadlineMs - fromMs)}`,
   };
-  if (lastMs > deadlineMs) return late;
+  if (disturbedUntilMs > deadlineMs) return lateViolation;
   if (healedMs === undefined) return undefined;
   // A scenario step may hold a fault too briefly to require all of `recoveredAfterMs`, so scale the required
   // healthy time down.
-  const neededMs = Math.max(healthyMs, Math.min(recoveredAfterMs, (healedMs - fromMs) / 5));
-  if (healedMs - lastMs >= neededMs) return undefined;
-  if (lastMs > deadlineMs - stallMs) return late;
+  const requiredHealthyMs = Math.max(healthyMs, Math.min(recoveredAfterMs, (healedMs - fromMs) / 5));
+  if (healedMs - disturbedUntilMs >= requiredHealthyMs) return undefined;
+  if (disturbedUntilMs > deadlineMs - stallMs) return lateViolation;
   return {
     rule: 'decided',
     text: `the fault was healed after ${humanDuration(healedMs - fromMs)}, before the client had recovered; hold it for ${humanDuration(deadlineMs + recoveredAfterMs - fromMs)}`,
@@ -132,17 +132,17 @@ function recoveryViolation(fault: FaultPeriod, lastGap: Gap, expectations: Expec
 /** The time by which the client's errors and stalls must have stopped. */
 export function recoveryDeadlineMs(fault: FaultPeriod, { limits }: Pick<Expectations, 'limits'>): number {
   if (limits.recovery !== undefined) return fault.fromMs + limits.recovery;
-  const startMs = fault.kind === 'planned' ? fault.toMs : noticedMs(fault);
+  const startMs = fault.kind === 'planned' ? fault.toMs : detectedAtMs(fault);
   return Math.max(startMs + recoveryWindowMs, fault.fromMs + (limits.outage ?? 0));
 }
 
-function noticedMs({ kind, fromMs, detectedMs }: FaultPeriod): number {
+function detectedAtMs({ kind, fromMs, detectedMs }: FaultPeriod): number {
   return detectedMs ?? fromMs + (kind === 'node' ? nodeDetectionMs : 0);
 }
 
 export function judgeData(metrics: ClientMetrics, { limits }: Expectations): Violation[] {
   const { lostWrites, refusedValues, unwrittenValues } = metrics;
-  const lostWritesMax = limitsFor(metrics, limits).lostWrites;
+  const lostWritesMax = effectiveLimits(metrics, limits).lostWrites;
   const texts = [
     ...(lostWritesMax === undefined ? [] : unmetLimits(metrics, { lostWrites: lostWritesMax })),
     ...(refusedValues ? [`values that were read although their write had failed: ${refusedValues}`] : []),
@@ -161,7 +161,7 @@ export function detectionNotes({
 }: Pick<CaseRecording, 'operations' | 'faults'>): string[] {
   return faults.flatMap((fault) => {
     const { kind, fromMs, detectedMs, node } = fault;
-    const toMs = Math.min(noticedMs(fault), fault.toMs);
+    const toMs = Math.min(detectedAtMs(fault), fault.toMs);
     const errors = kind === 'node' ? countErrors(operations, { fromMs, toMs }) : 0;
     if (errors === 0) return [];
     const event = detectedMs === undefined ? 'can notice a dead node' : `marked ${node} NotReady`;
@@ -169,7 +169,7 @@ export function detectionNotes({
   });
 }
 
-export function isFailure({ kind }: FaultPeriod): boolean {
+export function isUnplannedFailure({ kind }: FaultPeriod): boolean {
   return kind !== 'planned' && kind !== 'api';
 }
 
@@ -179,22 +179,22 @@ export function disturbancesOf(operations: readonly Operation[], endMs: number):
 
 /** Merges overlapping faults into one, which has the most severe kind and the latest detection time. */
 function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
-  const merged: FaultPeriod[] = [];
+  const mergedFaults: FaultPeriod[] = [];
   for (const fault of faults) {
-    const previous = merged.at(-1);
+    const previous = mergedFaults.at(-1);
     if (previous === undefined || !shouldMerge(previous, fault)) {
-      merged.push(fault);
+      mergedFaults.push(fault);
       continue;
     }
-    merged[merged.length - 1] = {
+    mergedFaults[mergedFaults.length - 1] = {
       ...previous,
       kind: kindsBySeverity.findLast((kind) => kind === previous.kind || kind === fault.kind),
       toMs: Math.max(previous.toMs, fault.toMs),
       healedMs: Math.max(previous.healedMs ?? 0, fault.healedMs ?? 0) || undefined,
-      detectedMs: Math.max(noticedMs(previous), noticedMs(fault)),
+      detectedMs: Math.max(detectedAtMs(previous), detectedAtMs(fault)),
     };
   }
-  return merged;
+  return mergedFaults;
 }
 
 /**
@@ -202,11 +202,11 @@ function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
  * excuse the earlier errors. A crash has no duration, so it is treated as lasting `stallMs`.
  */
 function shouldMerge(previous: FaultPeriod, next: FaultPeriod): boolean {
-  if (!isFailure(previous) && isFailure(next)) return false;
+  if (!isUnplannedFailure(previous) && isUnplannedFailure(next)) return false;
   return next.fromMs <= (previous.healedMs ?? previous.toMs + stallMs);
 }
 
-function lengthOf({ fromMs, toMs }: Period): number {
+function durationMsOf({ fromMs, toMs }: Period): number {
   return toMs - fromMs;
 }
 

@@ -60,16 +60,16 @@ export async function listApplicationPods(session: Session): Promise<Pod[]> {
 }
 
 function requiredWorkloads({ test }: Session): ObjectName[] {
-  const listed = test.objects.flatMap((object): ObjectName[] => {
+  const manifestWorkloads = test.objects.flatMap((object): ObjectName[] => {
     const kind = builtInKind(object);
     const { name, namespace = test.namespace } = object.metadata;
-    const isWorkload = test.workloads.some(
+    const isUnderTest = test.workloads.some(
       (workload) => workload.kind === kind && workload.name === name && workload.namespace === namespace,
     );
-    if (kind === undefined || !name || isWorkload || !workloadKinds.includes(kind.kind)) return [];
+    if (kind === undefined || !name || isUnderTest || !workloadKinds.includes(kind.kind)) return [];
     return [{ kind, namespace, name }];
   });
-  return [...test.workloads, ...listed];
+  return [...test.workloads, ...manifestWorkloads];
 }
 
 /** Says why a workload of the test, or another one in the manifests, is not ready. */

@@ -2,8 +2,8 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { EvidenceFeed, findService } from '../client/evidence.js';
-import { limitsFor, unmetLimits } from '../client/limits.js';
-import { type Gap, findGaps, healthyMs, metricsOf, timelineOf } from '../client/metrics.js';
+import { effectiveLimits, unmetLimits } from '../client/limits.js';
+import { type Gap, findGaps, healthyMs, computeClientMetrics, timelineOf } from '../client/metrics.js';
 import { excerptOf, type Redact, redactLines, redactorFor, shorten } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
@@ -28,7 +28,7 @@ export class CaseRun {
   readonly #session: Session;
   readonly #case: TestCase;
   readonly #findings = emptyFindings();
-  #measured: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
+  #measurements: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
   #evidenceFeed: EvidenceFeed | undefined;
   #gaps: readonly Gap[] = [];
   /** Set once the client is healthy. */
@@ -46,14 +46,14 @@ export class CaseRun {
     await recordFailures(this.#findings, () =>
       client === undefined ? this.#runWithoutClient() : this.#runWithClient(client),
     );
-    const { figures } = this.#measured;
-    const limits = limitsFor(figures, this.#case.limits);
+    const { figures } = this.#measurements;
+    const limits = effectiveLimits(figures, this.#case.limits);
     const { violations, replicas } = this.#findings;
     const failures = [
       ...(figures === null ? [] : unmetLimits(figures, limits)),
       ...this.#findings.failures,
       ...(isStrict ? violations.map(({ text }) => text) : []),
-      ...unnoticedMisses(this.#findings.misses, this.#gaps),
+      ...unnoticedMisses(this.#findings.missedFaults, this.#gaps),
     ];
     const verdict = failures.length === 0 ? 'passed' : 'failed';
     this.#session.progress(verdict);
@@ -69,7 +69,7 @@ export class CaseRun {
       notes: [...new Set(this.#findings.notes)],
       failures: [...new Set(failures)].map((text) => redactText(text)),
       limits,
-      ...this.#measured,
+      ...this.#measurements,
       output: excerptOf(this.log),
     };
   }
@@ -82,7 +82,7 @@ export class CaseRun {
   /** Restores the application if this case has damaged it. Returns whether another case can run. */
   async prepareNext(installation: Installation): Promise<boolean> {
     if (this.#faultPhase === undefined) return false;
-    if (this.#faultPhase.isIntact || this.#findings.faults.length === 0) return true;
+    if (this.#faultPhase.hasRecovered || this.#findings.faults.length === 0) return true;
     return restoreApplication(this.#session, installation, this.#findings);
   }
 
@@ -154,11 +154,11 @@ export class CaseRun {
     const { faults, notes, violations } = this.#findings;
     const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
-      faults.length === 0 || log.isFull ? null : redactMetrics(metricsOf(log, faults, endedAtMs), redact);
+      faults.length === 0 || log.isFull ? null : redactMetrics(computeClientMetrics(log, faults, endedAtMs), redact);
     // Discard the recovery time if the client never recovered, because its last operation may have succeeded
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
-    this.#measured = { figures: metrics, timeline: timelineOf(log.operations, endedAtMs) };
+    this.#measurements = { figures: metrics, timeline: timelineOf(log.operations, endedAtMs) };
     this.#gaps = findGaps(log.operations, endedAtMs);
     if (!neverRecovered) notes.push(...healingNotes(this.#gaps, this.#findings));
     if (metrics === null) return;

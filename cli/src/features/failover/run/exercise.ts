@@ -4,7 +4,7 @@ import { healthyMs, isHealthy } from '../client/metrics.js';
 import type { RunningClient } from '../client/running-client.js';
 import type { SuiteCase, TestCase } from '../contract.js';
 import { rolloutCount } from '../rules/hold-time.js';
-import { disturbancesOf, isFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
+import { disturbancesOf, isUnplannedFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { applicationObstacle, listApplicationPods, readyNodes } from './application.js';
@@ -20,7 +20,7 @@ import { Targets } from './targets.js';
  */
 export class FaultPhase {
   /** The application has recovered from the last round. */
-  isIntact = false;
+  hasRecovered = false;
   /** The client still had errors or stalls when the wait for its recovery ended. */
   neverRecovered = false;
   readonly #session: Session;
@@ -47,7 +47,7 @@ export class FaultPhase {
       await recordFailures(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
       await this.#awaitRecovery();
     } else await this.#runRounds(testCase);
-    await this.#observe();
+    await this.#observeStability();
   }
 
   async #runRounds(suiteCase: SuiteCase): Promise<void> {
@@ -60,7 +60,7 @@ export class FaultPhase {
     const rollouts = name === 'rolling-restart' && session.test.isStrict ? rolloutCount(operations) : 0;
     let victim = await targets.chooseNext(sparedNode);
     while (victim !== undefined) {
-      this.isIntact = false;
+      this.hasRecovered = false;
       const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
       this.#faultedNodes = period.node === undefined ? [] : [period.node];
       // Record whether the fault affected the client. If not, another replica may be serving the client or be
@@ -76,7 +76,7 @@ export class FaultPhase {
       if (findings.faults.length < rollouts) continue;
       if (targets.isComplete) break;
       // A stateful replica may still be catching up after it becomes Ready, so wait before the next fault.
-      if (isFailure(period) && isStateful(victim)) await this.#observe();
+      if (isUnplannedFailure(period) && isStateful(victim)) await this.#observeStability();
       if (this.#hasFailed()) return;
       victim = await targets.chooseNext(sparedNode);
     }
@@ -85,7 +85,7 @@ export class FaultPhase {
 
   #noteUnknownLeader({ leader, target }: SuiteCase): void {
     const { faults, replicas, notes } = this.#findings;
-    const unplannedFault = faults.find(isFailure);
+    const unplannedFault = faults.find(isUnplannedFailure);
     if (
       unplannedFault === undefined ||
       (leader ?? target) !== undefined ||
@@ -112,9 +112,9 @@ export class FaultPhase {
     const findObstacle = async (): Promise<string | undefined> => {
       const healthyNodes = this.#faultedNodes.length === 0 ? [] : await readyNodes(session);
       const notReadyNode = this.#faultedNodes.find((name) => !healthyNodes.some(({ metadata }) => metadata.name === name));
-      const incomplete = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
-      readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
-      const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.whyUnhealthy(readySinceMs);
+      const notReadyReason = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
+      readySinceMs = notReadyReason === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
+      const currentObstacle = readySinceMs === undefined ? notReadyReason : await this.#client.whyUnhealthy(readySinceMs);
       if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
         throw this.#recoveryFailure(currentObstacle, startedMs);
       return currentObstacle;
@@ -122,7 +122,7 @@ export class FaultPhase {
     const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
     const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, recoveryAllowanceMs));
     if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedMs);
-    this.isIntact = true;
+    this.hasRecovered = true;
   }
 
   #recoveryFailure(obstacle: string, sinceMs: number): RuleFailure {
@@ -135,18 +135,18 @@ export class FaultPhase {
     );
   }
 
-  async #observe(): Promise<void> {
+  async #observeStability(): Promise<void> {
     const { observationMs } = this.#case;
     if (observationMs === 0 || this.#hasFailed()) return;
     // `#awaitRecovery` has already observed the first `healthyMs` of the period.
     const remainingMs = observationMs - healthyMs;
     const fromMs = this.#nowMs();
     this.#findings.observations.push({ fromMs, toMs: fromMs + remainingMs });
-    this.isIntact = false;
+    this.hasRecovered = false;
     await observePods(this.#session, remainingMs);
     await requireListening(this.#session, this.#servedPorts);
     if (this.#wasDisturbedSince(fromMs)) await this.#awaitRecovery();
-    this.isIntact = true;
+    this.hasRecovered = true;
   }
 
   /**

@@ -28,7 +28,7 @@ export interface Findings {
   /** The faults that lasted until they were healed. */
   readonly heldFaults: Period[];
   /** The faults that hit only pods outside the application. Their `text` is the failure message. */
-  readonly misses: FaultPeriod[];
+  readonly missedFaults: FaultPeriod[];
   readonly failures: string[];
   readonly violations: Violation[];
   readonly notes: string[];
@@ -42,7 +42,7 @@ export function emptyFindings(): Findings {
   return {
     faults: [],
     heldFaults: [],
-    misses: [],
+    missedFaults: [],
     failures: [],
     violations: [],
     notes: [],
@@ -212,12 +212,12 @@ export function unexpectedValueNotes({
   refusedValues,
   unwrittenValues,
 }: ClientMetrics): string[] {
-  const isRelevant = [
+  const counts = [
     duplicateValues && `${duplicateValues} duplicated`,
     refusedValues && `${refusedValues} whose write had failed`,
     unwrittenValues && `${unwrittenValues} that the client never wrote`,
   ].filter(Boolean);
-  return isRelevant.length === 0 ? [] : [`The final read has unexpected values: ${isRelevant.join(', ')}.`];
+  return counts.length === 0 ? [] : [`The final read has unexpected values: ${counts.join(', ')}.`];
 }
 
 /** Removes the values of a patch step from a message, because they may be secret. */

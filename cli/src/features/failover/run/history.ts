@@ -32,9 +32,9 @@ export async function withIncidents(
   const addHistory = async (history: HistoryClient): Promise<CaseResult> => {
     // Drop the suggested remedies if the pods or cluster that they refer to will be gone when the report is
     // read.
-    const isRemoved = isTemporary || test.objects.length > 0;
-    const incidents = (await incidentsOf(history, result)).map((incident) =>
-      isRemoved ? { ...incident, remedies: [] } : incident,
+    const willBeRemoved = isTemporary || test.objects.length > 0;
+    const incidents = (await queryIncidents(history, result)).map((incident) =>
+      willBeRemoved ? { ...incident, remedies: [] } : incident,
     );
     const notes = [...(await retryNotes(history, result)), ...timingNotes(incidents)];
     return { ...result, incidents, notes: [...result.notes, ...notes] };
@@ -72,7 +72,7 @@ export async function settledIncidents<T extends { readonly incidents: readonly 
   return read();
 }
 
-async function incidentsOf(
+async function queryIncidents(
   history: HistoryClient,
   { fromMs, toMs, faults }: CaseResult,
 ): Promise<Incident[]> {

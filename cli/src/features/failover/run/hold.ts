@@ -28,13 +28,13 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const { engine, api, host, test, signal } = session;
   const { clock, timers } = host.world;
   const { items: pods } = await api.for<Pod>(podKind).list();
-  const leastMs = Math.max(round.durationMs, test.isStrict ? await strictHoldMs(round) : 0);
+  const minMs = Math.max(round.durationMs, test.isStrict ? await strictHoldMs(round) : 0);
   const isAdaptive = test.isStrict && period.kind !== 'api';
   const recoveryBudgetMs = recoveryDeadlineMs(period, round) - period.fromMs;
   // Always set a duration, so that the fault expires even if this command is killed.
   const durationMs = isAdaptive
-    ? Math.round(Math.max(leastMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
-    : leastMs;
+    ? Math.round(Math.max(minMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
+    : minMs;
   const request = { fault: { ...fault, durationMs }, reason: test.title };
   const { id } = await callChaos<{ id: string }>(engine, chaosMethods.inject, request);
   try {
@@ -43,7 +43,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     const expiresAtMs = injectedAtMs + durationMs;
     if (error === undefined) {
       const remainingMs = Math.max(0, expiresAtMs - clock.nowMs());
-      await (isAdaptive ? waitForOutcome(round, { leastMs, mostMs: remainingMs }) : timers.sleep(remainingMs, signal));
+      await (isAdaptive ? waitForOutcome(round, { leastMs: minMs, mostMs: remainingMs }) : timers.sleep(remainingMs, signal));
     }
     const holdEndMs = Math.min(expiresAtMs, clock.nowMs());
     const record = await readFault(session, id);
@@ -67,31 +67,31 @@ async function strictHoldMs({ session, period }: Round): Promise<number> {
 
 async function waitForOutcome(
   round: Round,
-  { leastMs, mostMs }: Record<'leastMs' | 'mostMs', number>,
+  { leastMs: minMs, mostMs: maxMs }: Record<'leastMs' | 'mostMs', number>,
 ): Promise<void> {
   const { session, period, victim, operations, findings } = round;
   const { clock } = session.host.world;
-  const onNode = (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === period.node);
+  const podsOnNode = (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === period.node);
   const currentRecoveryState = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.nowMs() - period.fromMs;
     if (currentRecoveryState() === 'overdue') return undefined;
     if (period.kind === 'node') {
-      const isReady = (await readyNodes(session)).some(({ metadata }) => metadata.name === period.node);
-      if (isReady && elapsedMs > 2 * nodeDetectionMs)
+      const isNodeReady = (await readyNodes(session)).some(({ metadata }) => metadata.name === period.node);
+      if (isNodeReady && elapsedMs > 2 * nodeDetectionMs)
         throw new RuleFailure('decided', `the control plane did not mark ${period.node} NotReady`);
-      if (isReady) return `Kubernetes has not noticed the failure of ${period.node} yet`;
+      if (isNodeReady) return `Kubernetes has not noticed the failure of ${period.node} yet`;
       period.detectedMs ??= clock.nowMs();
-      if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(onNode)) return `${period.node} is NotReady`;
+      if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode)) return `${period.node} is NotReady`;
     }
     if (currentRecoveryState() === 'pending') return 'the client has not recovered yet';
     const awaitsRestart =
       period.kind === 'unresponsive' &&
       elapsedMs < livenessRestartMs(victim) &&
       !(await hasRestarted(session, victim));
-    return awaitsRestart || elapsedMs < leastMs ? 'probes may still fail, and leases expire' : undefined;
+    return awaitsRestart || elapsedMs < minMs ? 'probes may still fail, and leases expire' : undefined;
   };
-  const obstacle = await pollUntilClear(session, findObstacle, mostMs);
+  const obstacle = await pollUntilClear(session, findObstacle, maxMs);
   if (obstacle !== undefined)
     throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
   const evictionDelayMs = tolerationMs(victim);

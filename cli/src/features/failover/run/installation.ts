@@ -3,7 +3,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import { ManifestError } from 'kubelab';
-import { applyAll, kindOf } from 'kubelab/for-commands';
+import { applyAll, resolveKind } from 'kubelab/for-commands';
 import { TestImages } from '../install/images.js';
 import { substituteClasses } from '../install/ingress.js';
 import { titleOf } from '../install/objects.js';
@@ -70,8 +70,8 @@ export class Installation {
       await this.#runHooks(phases.postInstall, async () => (await this.#workloadObstacle()) === undefined);
       await awaitSetup(session, this.images, async () => {
         const workload = await this.#workloadObstacle();
-        const job = await jobs.obstacle({ areWorkloadsReady: workload === undefined });
-        return [workload, job].filter(Boolean).join('; ') || undefined;
+        const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workload === undefined });
+        return [workload, jobProblem].filter(Boolean).join('; ') || undefined;
       });
     } finally {
       await jobs.restoreTtls();
@@ -129,7 +129,7 @@ export class Installation {
       await awaitSetup(session, this.images, async () =>
         hook.kind === 'Pod'
           ? hookPodObstacle(session, hook)
-          : jobs.obstacle({ areWorkloadsReady: await areWorkloadsReady() }),
+          : jobs.findObstacle({ areWorkloadsReady: await areWorkloadsReady() }),
       );
       await jobs.restoreTtls();
     }
@@ -169,7 +169,7 @@ export class Installation {
   async #targetOf(object: KubeObject): Promise<ObjectRef | undefined> {
     const { api, test } = this.#session;
     const { name, namespace } = object.metadata;
-    const kind = await kindOf(api, object).catch(ignoreNotFound);
+    const kind = await resolveKind(api, object).catch(ignoreNotFound);
     if (kind === undefined) requireSkippable(test, object);
     return kind && { kind, name, namespace: kind.namespaced ? namespace || test.namespace : undefined };
   }
@@ -205,7 +205,7 @@ export class Installation {
     };
     const applyError = await pollUntilClear(this.#session, async () => {
       try {
-        await applyAll({ client: api, until, makesServiceAccounts: true }, [{ object, file: undefined }]);
+        await applyAll({ client: api, until, createsServiceAccounts: true }, [{ object, file: undefined }]);
         return undefined;
       } catch (error) {
         if (!(error instanceof ManifestError)) throw error;
@@ -227,9 +227,9 @@ export class Installation {
  * Lists the PVCs of a StatefulSet for cleanup. They outlive the StatefulSet, and would otherwise pass their
  * data on to the next run.
  */
-function statefulSetPvcs({ kind: owner, metadata, spec }: KubeObject): ObjectRef[] {
+function statefulSetPvcs({ kind: ownerKind, metadata, spec }: KubeObject): ObjectRef[] {
   const kind = findResourceByName('persistentvolumeclaims');
-  if (owner !== 'StatefulSet' || kind === undefined) return [];
+  if (ownerKind !== 'StatefulSet' || kind === undefined) return [];
   const firstOrdinal = Number(valueAt(spec, 'ordinals', 'start') ?? 0);
   return listOf(valueAt(spec, 'volumeClaimTemplates')).flatMap((template) =>
     Array.from({ length: Math.min(Number(valueAt(spec, 'replicas') ?? 1), replicasMax) }, (_, index) => ({

@@ -39,7 +39,7 @@ export class SetupJobs {
   }
 
   /** Names a Job that has not completed. Rejects with UsageError if a Job has failed or was deleted. */
-  async obstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
+  async findObstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
     let firstObstacle: string | undefined;
     for (const tracked of this.#jobs.filter((job) => !this.#completedJobs.has(job))) {
       const { namespace, name } = tracked.metadata;
@@ -47,14 +47,14 @@ export class SetupJobs {
       if (job === undefined) throw new UsageError(`Job ${name} was deleted, so its result is unknown`);
       if (jobObstacle(job) === undefined) this.#completedJobs.add(tracked);
       else {
-        const obstacle = await this.#inspect(tracked, job, areWorkloadsReady);
+        const obstacle = await this.#checkUnfinishedJob(tracked, job, areWorkloadsReady);
         firstObstacle ??= obstacle;
       }
     }
     return firstObstacle;
   }
 
-  async #inspect(tracked: Job, job: Job, areWorkloadsReady: boolean): Promise<string> {
+  async #checkUnfinishedJob(tracked: Job, job: Job, areWorkloadsReady: boolean): Promise<string> {
     const { api, test } = this.#session;
     const { namespace, name, uid } = job.metadata;
     const labelSelector = `batch.kubernetes.io/controller-uid=${uid}`;

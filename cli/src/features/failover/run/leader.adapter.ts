@@ -11,7 +11,7 @@ const commandTimeoutMs = 15_000;
  * Checks whether a pod is the application's leader, by running the failover test's `suite.leader` command in
  * the pod's default container. Returns undefined if the command exits with 0, and otherwise why it failed.
  */
-export async function leaderCommandFailure(
+export async function runLeaderCheck(
   { host, dataDirectory, signal }: Session,
   { metadata, spec }: Pod,
   command: readonly string[],
@@ -19,7 +19,7 @@ export async function leaderCommandFailure(
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const address = kubectlAddress(cluster);
   const nullOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const link = createHttpsLink(
+  const apiConnection = createHttpsLink(
     { url: `https://${address.host}:${address.port}`, tls },
     { stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput },
   );
@@ -29,7 +29,7 @@ export async function leaderCommandFailure(
   for (const word of command) query.append('command', word);
   const timeout = AbortSignal.timeout(commandTimeoutMs);
   try {
-    const { status, message, details } = await link.openStream({
+    const { status, message, details } = await apiConnection.openStream({
       url: `${objectPath(podKind, metadata.namespace, metadata.name)}/exec?${query}`,
       headers: {},
       stdin: false,
@@ -43,6 +43,6 @@ export async function leaderCommandFailure(
     if (!(error instanceof ConnectionError || error instanceof ApiError)) throw error;
     return timeout.aborted ? 'it timed out' : error.message;
   } finally {
-    await link.transport.close();
+    await apiConnection.transport.close();
   }
 }

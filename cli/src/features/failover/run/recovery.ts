@@ -21,10 +21,10 @@ const crashLoopRestarts = 4;
 export type ServedPorts = ReadonlyMap<ObjectName, readonly number[]>;
 
 export async function servedPorts(session: Session): Promise<ServedPorts> {
-  const listening = await listeningPorts(session);
+  const portsOf = await loadPortLookup(session);
   const served = new Map<ObjectName, readonly number[]>();
   for (const workload of session.test.workloads) {
-    const [firstPodPorts, ...otherPodPorts] = (await workloadPods(session, workload)).map(listening);
+    const [firstPodPorts, ...otherPodPorts] = (await workloadPods(session, workload)).map(portsOf);
     if (firstPodPorts === undefined || otherPodPorts.includes(undefined))
       session.warn(
         `The sockets of ${workload.name} are unknown, so only readiness shows that its replicas serve.`,
@@ -43,15 +43,15 @@ export async function servedPorts(session: Session): Promise<ServedPorts> {
  * a probe is Ready even if it never listens, and a connected client does not notice that.
  */
 export async function requireListening(session: Session, served: ServedPorts): Promise<void> {
-  let isUnknown = true;
+  let areSocketsUnknown = true;
   const findObstacle = async (): Promise<string | undefined> => {
-    const listening = await listeningPorts(session);
+    const portsOf = await loadPortLookup(session);
     for (const [workload, ports] of served) {
       for (const pod of await workloadPods(session, workload)) {
-        const closedPort = ports.find((port) => !listening(pod)?.includes(port));
+        const closedPort = ports.find((port) => !portsOf(pod)?.includes(port));
         if (closedPort === undefined) continue;
-        isUnknown = listening(pod) === undefined;
-        return isUnknown
+        areSocketsUnknown = portsOf(pod) === undefined;
+        return areSocketsUnknown
           ? `the sockets of pod ${pod.metadata.name} could not be read`
           : `pod ${pod.metadata.name} does not listen on port ${closedPort}, as all replicas did before the fault`;
       }
@@ -63,14 +63,14 @@ export async function requireListening(session: Session, served: ServedPorts): P
     findObstacle,
     Math.min(session.test.timeoutMs, recoveryWindowMs),
   );
-  if (obstacle !== undefined) throw new RuleFailure(isUnknown ? 'decided' : 'stays-up', obstacle);
+  if (obstacle !== undefined) throw new RuleFailure(areSocketsUnknown ? 'decided' : 'stays-up', obstacle);
 }
 
 /**
  * Returns a function that looks up a pod's listening TCP ports, or undefined if history-0 has no socket data
  * for the pod.
  */
-async function listeningPorts({ host, dataDirectory }: Session): Promise<(pod: Pod) => number[] | undefined> {
+async function loadPortLookup({ host, dataDirectory }: Session): Promise<(pod: Pod) => number[] | undefined> {
   try {
     const { pods } = await withHistory(
       host,
@@ -103,8 +103,8 @@ export async function observePods(session: Session, durationMs: number): Promise
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.monotonicMs() - startedMs;
     const pods = await listApplicationPods(session);
-    const [deletedPod] = missingIn(pods, baselinePods);
-    if (deletedPod !== undefined && missingIn(baselinePods, pods).length > 0)
+    const [deletedPod] = findMissingPods(pods, baselinePods);
+    if (deletedPod !== undefined && findMissingPods(baselinePods, pods).length > 0)
       throw new RuleFailure(
         'stays-up',
         `pod ${deletedPod.metadata.name} was replaced after the application had recovered`,
@@ -130,7 +130,7 @@ export async function isCrashLooping(session: Session, baselinePods: readonly Po
   );
 }
 
-function missingIn(pods: readonly Pod[], expectedPods: readonly Pod[]): Pod[] {
+function findMissingPods(pods: readonly Pod[], expectedPods: readonly Pod[]): Pod[] {
   return expectedPods.filter(({ metadata }) => !pods.some((pod) => pod.metadata.uid === metadata.uid));
 }
 

@@ -29,14 +29,14 @@ export async function runRow(
   name = testCase.id,
 ): Promise<{ run: CaseRun; result: CaseResult }> {
   const run = new CaseRun(session, testCase);
-  const measured = await evidence.record(
+  const caseResult = await evidence.record(
     session,
     name,
     () => run.run(),
     ({ verdict }) => verdict === 'failed',
   );
   if (session.test.client !== undefined) logs.set(name, run.log);
-  const plain = { ...measured, incidents: [], rerun: rerun(testCase) };
+  const plain = { ...caseResult, incidents: [], rerun: rerun(testCase) };
   const saved = evidence.entries.get(name);
   if (saved === undefined) return { run, result: plain };
   const result = await withIncidents(session, plain, { isTemporary });
@@ -48,9 +48,9 @@ export async function runRow(
  * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
  * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
  */
-export function trialCluster(context: RowContext, original: Installation): TrialCluster {
+export function trialCluster(context: RowContext, originalInstallation: Installation): TrialCluster {
   let { session } = context;
-  let installation = original;
+  let installation = originalInstallation;
   let previous: CaseRun | undefined;
   let installCount = 0;
   return {

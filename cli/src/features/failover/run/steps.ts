@@ -76,12 +76,12 @@ export async function runSteps(
       const change = { text: withoutPatchValues(step.text, step), fromMs: atMs, toMs: atMs };
       findings.faults.push({ ...change, kind: step.do === 'outOfService' ? 'crash' : 'planned' });
       if (step.do !== 'delete' || step.targets.some(({ kind }) => kind.kind !== 'Pod')) continue;
-      const miss = describeMissedFault(
+      const missMessage = describeMissedFault(
         { text: change.text, targets: step.targets.map(podKey) },
         pods,
         applicationOf(session, scenario.steps),
       );
-      if (miss !== undefined) findings.misses.push({ ...change, text: miss });
+      if (missMessage !== undefined) findings.missedFaults.push({ ...change, text: missMessage });
     }
   }
   throw new UsageError('chaos-0 went down during the steps');
@@ -141,13 +141,13 @@ function recordFaults(
     const defect =
       findFaultDefect(record, podsAtFault, application) ??
       (hasClient ? stepFaultDefect(record, podsAtFault, lastedMs) : undefined);
-    const miss = describeMissedFault(
+    const missMessage = describeMissedFault(
       { text: record.text, targets: record.pods?.map(podKey) ?? record.targets },
       knownPods,
       application,
     );
     if (defect !== undefined) findings.failures.push(defect);
-    else if (miss !== undefined && !record.nodes?.length) findings.misses.push({ text: miss, ...period });
+    else if (missMessage !== undefined && !record.nodes?.length) findings.missedFaults.push({ text: missMessage, ...period });
   }
   findings.faults.sort((a, b) => a.fromMs - b.fromMs);
 }

@@ -6,7 +6,7 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { countPodsOnNode, workloadPods, workloadText } from './application.js';
 import { podKey } from './findings.js';
-import { leaderCommandFailure } from './leader.adapter.js';
+import { runLeaderCheck } from './leader.adapter.js';
 
 /** A workload's pods at one moment. */
 interface Selection {
@@ -21,7 +21,7 @@ interface Coverage {
    * The pods before the first round. Replacement pods are targeted only when no untested original pod
    * remains.
    */
-  readonly initial: Selection;
+  readonly initialSelection: Selection;
   currentSelection: Selection;
   readonly tested: Set<string>;
   /** How many more candidates to hit. */
@@ -43,10 +43,10 @@ export class Targets {
   }
 
   get replicas(): CaseResult['replicas'] {
-    return [...this.#coverage].map(([workload, { tested, initial }]) => ({
+    return [...this.#coverage].map(([workload, { tested, initialSelection }]) => ({
       workload: workloadText(workload),
-      tested: [...tested].slice(0, initial.pods.length),
-      total: initial.pods.length,
+      tested: [...tested].slice(0, initialSelection.pods.length),
+      total: initialSelection.pods.length,
     }));
   }
 
@@ -63,7 +63,7 @@ export class Targets {
     for (const currentSelection of await this.#select()) {
       const remaining = Math.min(this.#case.replicasMax, currentSelection.candidates.length);
       const previousCoverage = this.#coverage.get(currentSelection.workload) ?? {
-        initial: currentSelection,
+        initialSelection: currentSelection,
         tested: new Set(),
         remaining,
       };
@@ -77,14 +77,14 @@ export class Targets {
     const [victim] = untested
       .filter(({ spec }) => spec?.nodeName !== sparedNode)
       .sort((a, b) => weight(b) - weight(a));
-    const [missed] = incompleteCoverage
+    const [skippedPod] = incompleteCoverage
       .filter((coverage) => coverage.tested.size === 0 || isStateful(coverage))
       .flatMap(untestedPods);
-    if (victim !== undefined || missed === undefined) return victim;
-    const kubelab = this.#session.host.env.KUBELAB_COMMAND ?? 'kubelab';
+    if (victim !== undefined || skippedPod === undefined) return victim;
+    const kubelabCommand = this.#session.host.env.KUBELAB_COMMAND ?? 'kubelab';
     throw new RuleFailure(
       'decided',
-      `pod ${missed.metadata.name} was not tested, because it runs on the client's own node; reserve a node for the client: ${kubelab} add node --label ${clientKey}=true --taint ${clientKey}=true:NoSchedule`,
+      `pod ${skippedPod.metadata.name} was not tested, because it runs on the client's own node; reserve a node for the client: ${kubelabCommand} add node --label ${clientKey}=true --taint ${clientKey}=true:NoSchedule`,
     );
   }
 
@@ -140,12 +140,12 @@ export class Targets {
   async #selectIn(workload: ObjectName, leaderFailures: Set<string | undefined>): Promise<Selection> {
     const { target, leader } = this.#case;
     const pods = await workloadPods(this.#session, workload);
-    const matching = target === undefined ? pods : await workloadPods(this.#session, workload, target);
+    const matchingPods = target === undefined ? pods : await workloadPods(this.#session, workload, target);
     const results = await Promise.all(
-      matching.map((pod) => leader && leaderCommandFailure(this.#session, pod, leader)),
+      matchingPods.map((pod) => leader && runLeaderCheck(this.#session, pod, leader)),
     );
     for (const result of results) leaderFailures.add(result);
-    return { workload, pods, candidates: matching.filter((_, index) => results[index] === undefined) };
+    return { workload, pods, candidates: matchingPods.filter((_, index) => results[index] === undefined) };
   }
 
   /**
@@ -167,16 +167,16 @@ export class Targets {
   }
 }
 
-function isStateful({ initial }: Coverage): boolean {
-  return initial.workload.kind.kind === 'StatefulSet';
+function isStateful({ initialSelection }: Coverage): boolean {
+  return initialSelection.workload.kind.kind === 'StatefulSet';
 }
 
-function untestedPods({ initial, currentSelection, tested }: Coverage): Pod[] {
+function untestedPods({ initialSelection, currentSelection, tested }: Coverage): Pod[] {
   const untested = currentSelection.candidates.filter(({ metadata }) => !tested.has(metadata.name));
-  const original = untested.filter(({ metadata }) =>
-    initial.pods.some((pod) => pod.metadata.name === metadata.name),
+  const originalPods = untested.filter(({ metadata }) =>
+    initialSelection.pods.some((pod) => pod.metadata.name === metadata.name),
   );
-  if (original.length > 0) return original;
+  if (originalPods.length > 0) return originalPods;
   // If the role has moved to a pod that was already tested, test that pod again in its new role.
   return untested.length > 0 ? untested : [...currentSelection.candidates];
 }

@@ -73,17 +73,17 @@ export class TemporaryCluster {
     await this.#host.world.disk.makeDirectory(dataDirectory, { private: true });
     this.#cache = new ClusterCache(session);
     if (cache !== undefined) await this.#cache.open(cache);
-    const starting = this.#kubelab(
+    const starting = this.#runKubelab(
       ['up', '--detach', '--data', dataDirectory, '--config', configPath, '--until-exit-of', String(this.#host.pid)],
       warn,
     );
     this.#images = new ImagePreparation(session);
-    const loading = this.#images.start();
-    await Promise.allSettled([starting, loading]);
+    const imageLoad = this.#images.start();
+    await Promise.allSettled([starting, imageLoad]);
     const failure = await starting;
     if (failure !== undefined) throw new UsageError(`the cluster did not start: ${failure}`);
     this.dataDirectory = dataDirectory;
-    await loading;
+    await imageLoad;
     await this.#cache.saveSelfTests();
     return dataDirectory;
   }
@@ -94,7 +94,7 @@ export class TemporaryCluster {
     const dataDirectory = join(this.#folder, 'data');
     await this.#images?.stop();
     const hasStarted = await this.#host.world.disk.exists(join(dataDirectory, 'cluster.json'));
-    const failure = hasStarted ? await this.#kubelab(['down', '--wipe', '--data', dataDirectory]) : undefined;
+    const failure = hasStarted ? await this.#runKubelab(['down', '--wipe', '--data', dataDirectory]) : undefined;
     this.#reservation?.close();
     await this.#cache?.close();
     if (failure !== undefined)
@@ -137,7 +137,7 @@ export class TemporaryCluster {
    * Runs a command in its own process group, so that Ctrl-C does not interrupt it. Returns the error message
    * if the command fails.
    */
-  async #kubelab(args: readonly string[], warn?: (text: string) => void): Promise<string | undefined> {
+  async #runKubelab(args: readonly string[], warn?: (text: string) => void): Promise<string | undefined> {
     const { node, cliEntry, env } = this.#host;
     let stderrText = '';
     const onOutput = (bytes: Uint8Array, stream: string) => {

@@ -50,7 +50,7 @@ type Verb = (value: Value, precision: number) => string;
 const integerOf = (value: Value): bigint | undefined =>
   typeof value === 'bigint' ? value : value instanceof Uint ? value.value : undefined;
 
-const integerVerb =
+const integerFormatter =
   (base: number, clause: string, expectedTypes: string): Verb =>
   (value) => {
     const number = integerOf(value);
@@ -61,7 +61,7 @@ const integerVerb =
     throw wrongTypeError(clause, expectedTypes, value);
   };
 
-const formatHex = integerVerb(16, 'hex', 'integers, byte buffers, and strings');
+const formatHex = integerFormatter(16, 'hex', 'integers, byte buffers, and strings');
 
 const doubleFormatter =
   (clause: string, format: (value: number, precision: number) => string): Verb =>
@@ -100,8 +100,8 @@ const verbs: Readonly<Record<string, Verb>> = {
     const size = Math.abs(Number(power));
     return `${digits}\u202f\u00d7\u202f10${superscript(Number(power) < 0 ? '-' : '', size)}`;
   }),
-  b: integerVerb(2, 'binary', 'integers and bools'),
-  o: integerVerb(8, 'octal', 'integers'),
+  b: integerFormatter(2, 'binary', 'integers and bools'),
+  o: integerFormatter(8, 'octal', 'integers'),
   x: formatHex,
   X: (value, precision) => formatHex(value, precision).toUpperCase(),
 };

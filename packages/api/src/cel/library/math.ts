@@ -7,19 +7,19 @@ const numericTypes = ['int', 'uint', 'double'];
 const uintMax = 2n ** 64n - 1n;
 
 function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boolean): Library {
-  const ofList = (list: readonly Value[]) => {
+  const pickFromList = (list: readonly Value[]) => {
     const [first, ...others] = list;
     if (first === undefined) throw new EvaluationError(`math.@${name}(list) argument must not be empty`);
     return others.reduce((best, candidate) => (isBetter(candidate, best) ? candidate : best), first);
   };
   const title = name === 'min' ? 'least' : 'greatest';
-  const ofPair = (a: Value, b: Value) => ofList([a, b]);
+  const pickFromPair = (a: Value, b: Value) => pickFromList([a, b]);
   return [
     ...numericTypes.flatMap((type) => [
       declare(`math.${title}(${type}): ${type}`, (value: Value) => value),
-      declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => ofList(list), listCost),
+      declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => pickFromList(list), listCost),
       ...numericTypes.map((otherType) =>
-        declare(`math.${title}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, ofPair),
+        declare(`math.${title}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, pickFromPair),
       ),
     ]),
   ];

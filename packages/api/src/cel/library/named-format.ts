@@ -1,5 +1,5 @@
-import { isOfFormat } from '../../schema-structural/formats.js';
-import { nameDetails } from '../../validate/common.js';
+import { matchesFormat } from '../../schema-structural/formats.js';
+import { nameFormatMessages } from '../../validate/common.js';
 import { labelValue, qualifiedName } from '../../validate/formats.js';
 import { patternCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
@@ -31,8 +31,8 @@ class NamedFormat extends Opaque {
 
 /** A prefix may end with a dash, because a generated name continues after it. */
 const maskTrailingDash = (text: string) => (text.length > 1 && text.endsWith('-') ? `${text.slice(0, -2)}a` : text);
-const matching = (format: string, problem: string) => (text: string) =>
-  isOfFormat(format, text) ? [] : [problem];
+const formatValidator = (format: string, problem: string) => (text: string) =>
+  matchesFormat(format, text) ? [] : [problem];
 
 function uriProblems(text: string): string[] {
   const isUri = text.startsWith('/') || (/^[A-Za-z][A-Za-z0-9+.-]*:/.test(text) && URL.canParse(text));
@@ -41,19 +41,19 @@ function uriProblems(text: string): string[] {
 }
 
 const formats: readonly NamedFormat[] = [
-  new NamedFormat('dns1123Label', 30, (text) => nameDetails('label', text)),
-  new NamedFormat('dns1123Subdomain', 60, (text) => nameDetails('subdomain', text)),
-  new NamedFormat('dns1035Label', 30, (text) => nameDetails('dns1035', text)),
+  new NamedFormat('dns1123Label', 30, (text) => nameFormatMessages('label', text)),
+  new NamedFormat('dns1123Subdomain', 60, (text) => nameFormatMessages('subdomain', text)),
+  new NamedFormat('dns1035Label', 30, (text) => nameFormatMessages('dns1035', text)),
   new NamedFormat('qualifiedName', 60, qualifiedName),
-  new NamedFormat('dns1123LabelPrefix', 30, (text) => nameDetails('label', maskTrailingDash(text))),
-  new NamedFormat('dns1123SubdomainPrefix', 60, (text) => nameDetails('subdomain', maskTrailingDash(text))),
-  new NamedFormat('dns1035LabelPrefix', 30, (text) => nameDetails('dns1035', maskTrailingDash(text))),
+  new NamedFormat('dns1123LabelPrefix', 30, (text) => nameFormatMessages('label', maskTrailingDash(text))),
+  new NamedFormat('dns1123SubdomainPrefix', 60, (text) => nameFormatMessages('subdomain', maskTrailingDash(text))),
+  new NamedFormat('dns1035LabelPrefix', 30, (text) => nameFormatMessages('dns1035', maskTrailingDash(text))),
   new NamedFormat('labelValue', 40, labelValue),
   new NamedFormat('uri', 1_000, uriProblems),
-  new NamedFormat('uuid', 80, matching('uuid', 'does not match the UUID format')),
-  new NamedFormat('byte', 90, matching('byte', 'invalid base64')),
-  new NamedFormat('date', 130, matching('date', 'invalid date')),
-  new NamedFormat('datetime', 130, matching('date-time', 'invalid datetime')),
+  new NamedFormat('uuid', 80, formatValidator('uuid', 'does not match the UUID format')),
+  new NamedFormat('byte', 90, formatValidator('byte', 'invalid base64')),
+  new NamedFormat('date', 130, formatValidator('date', 'invalid date')),
+  new NamedFormat('datetime', 130, formatValidator('date-time', 'invalid datetime')),
 ];
 
 /** Kubernetes' CEL format library: `format.dns1123Label().validate(text)` is an optional list of problems. */

@@ -13,7 +13,7 @@ import { constantCost, parsingCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';
 
-class Ip extends Opaque implements IpAddress {
+class IpValue extends Opaque implements IpAddress {
   override readonly typeName = 'net.IP';
   readonly version: 4 | 6;
   readonly bits: bigint;
@@ -25,18 +25,18 @@ class Ip extends Opaque implements IpAddress {
   }
 
   override equals(other: Opaque): boolean {
-    return other instanceof Ip && other.version === this.version && other.bits === this.bits;
+    return other instanceof IpValue && other.version === this.version && other.bits === this.bits;
   }
 }
 
 class Network extends Opaque implements Cidr {
   override readonly typeName = 'net.CIDR';
-  readonly address: Ip;
+  readonly address: IpValue;
   readonly prefix: number;
 
   constructor({ address, prefix }: Cidr) {
     super();
-    this.address = new Ip(address);
+    this.address = new IpValue(address);
     this.prefix = prefix;
   }
 
@@ -45,11 +45,11 @@ class Network extends Opaque implements Cidr {
   }
 }
 
-function ipOf(text: string): Ip {
+function parseIpValue(text: string): IpValue {
   const address = parseIp(text);
   if (address === undefined)
     throw new EvaluationError(`IP Address ${JSON.stringify(text)} parse error during conversion from string`);
-  return new Ip(address);
+  return new IpValue(address);
 }
 
 /** Unlike API fields, CEL rejects a prefix with leading zeros. */
@@ -73,10 +73,10 @@ export function succeeds(attempt: () => unknown): boolean {
   }
 }
 
-const matchesIpv4 = (ip: Ip, test: (firstOctet: bigint, secondOctet: bigint) => boolean) =>
+const matchesIpv4 = (ip: IpValue, test: (firstOctet: bigint, secondOctet: bigint) => boolean) =>
   ip.version === 4 && test(ip.bits >> 24n, (ip.bits >> 16n) & 255n);
 
-const isGlobal = (ip: Ip) =>
+const isGlobalUnicast = (ip: IpValue) =>
   ip.version === 4
     ? matchesIpv4(
         ip,
@@ -90,20 +90,20 @@ const isGlobal = (ip: Ip) =>
     : ip.bits > 1n && ip.bits >> 120n !== 255n && ip.bits >> 118n !== 0x3fan;
 
 const ipFunctions: Library = [
-  declare('ip(string): net.IP', ipOf, parsingCost),
+  declare('ip(string): net.IP', parseIpValue, parsingCost),
   declare('isIP(string): bool', (text: string) => isIP(text) !== 0, parsingCost),
-  declare('ip.isCanonical(string): bool', (text: string) => formatIp(ipOf(text)) === text, parsingCost),
-  declare('string(net.IP): string', (ip: Ip) => formatIp(ip)),
-  declare('net.IP->family(): int', (ip: Ip) => BigInt(ip.version)),
-  declare('net.IP->isLoopback(): bool', (ip: Ip) =>
+  declare('ip.isCanonical(string): bool', (text: string) => formatIp(parseIpValue(text)) === text, parsingCost),
+  declare('string(net.IP): string', (ip: IpValue) => formatIp(ip)),
+  declare('net.IP->family(): int', (ip: IpValue) => BigInt(ip.version)),
+  declare('net.IP->isLoopback(): bool', (ip: IpValue) =>
     ip.version === 4 ? matchesIpv4(ip, (firstOctet) => firstOctet === 127n) : ip.bits === 1n,
   ),
-  declare('net.IP->isUnspecified(): bool', (ip: Ip) => ip.bits === 0n),
-  declare('net.IP->isGlobalUnicast(): bool', isGlobal),
-  declare('net.IP->isLinkLocalUnicast(): bool', (ip: Ip) =>
+  declare('net.IP->isUnspecified(): bool', (ip: IpValue) => ip.bits === 0n),
+  declare('net.IP->isGlobalUnicast(): bool', isGlobalUnicast),
+  declare('net.IP->isLinkLocalUnicast(): bool', (ip: IpValue) =>
     ip.version === 4 ? matchesIpv4(ip, (a, b) => a === 169n && b === 254n) : ip.bits >> 118n === 0x3fan,
   ),
-  declare('net.IP->isLinkLocalMulticast(): bool', (ip: Ip) =>
+  declare('net.IP->isLinkLocalMulticast(): bool', (ip: IpValue) =>
     ip.version === 4 ? ip.bits >> 8n === 0xe00000n : ip.bits >> 112n === 0xff02n,
   ),
 ];
@@ -123,12 +123,12 @@ const cidrFunctions: Library = [
   ),
   declare(
     'net.CIDR->containsIP(net.IP): bool',
-    (cidr: Network, ip: Ip) => containsIp(cidr, ip),
+    (cidr: Network, ip: IpValue) => containsIp(cidr, ip),
     containsCost,
   ),
   declare(
     'net.CIDR->containsIP(string): bool',
-    (cidr: Network, text: string) => containsIp(cidr, ipOf(text)),
+    (cidr: Network, text: string) => containsIp(cidr, parseIpValue(text)),
     containsCost,
   ),
   declare(

@@ -5,7 +5,7 @@ import {
   EvaluationError,
   isList,
   MapValue,
-  noOverload,
+  noOverloadError,
   Optional,
   sizeOf,
   Timestamp,
@@ -15,9 +15,9 @@ import {
 
 function elementAt(container: Value, key: Value): Value | undefined {
   if (container instanceof MapValue) return container.get(key);
-  if (!isList(container)) throw noOverload();
+  if (!isList(container)) throw noOverloadError();
   const index = key instanceof Uint ? key.value : key;
-  if (typeof index !== 'bigint' && !Number.isInteger(index)) throw noOverload();
+  if (typeof index !== 'bigint' && !Number.isInteger(index)) throw noOverloadError();
   const at = Number(index);
   return at < 0 ? undefined : container[at];
 }

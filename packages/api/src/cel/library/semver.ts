@@ -27,14 +27,14 @@ export class Semver extends Opaque {
 }
 
 /** Accepts `v1.2` and `01.2.3`: removes a leading `v` and zeros, and adds missing numbers. */
-function normalized(text: string): string {
+function normalizeVersion(text: string): string {
   const [, core = '', suffix = ''] = /^v?([\d.]*)(.*)$/.exec(text) ?? [];
   const numbers = core.split('.').map((part) => part.replace(/^0+(?=\d)/, ''));
   while (numbers.length < 3 && suffix === '') numbers.push('0');
   return `${numbers.join('.')}${suffix}`;
 }
 
-const parse = (text: string, normalize = false) => new Semver(normalize ? normalized(text) : text);
+const parse = (text: string, shouldNormalize = false) => new Semver(shouldNormalize ? normalizeVersion(text) : text);
 
 /**
  * The order of https://semver.org: a prerelease comes before its release, and numeric identifiers come before
@@ -65,7 +65,7 @@ export const semverLibrary: Library = [
   declare('isSemver(string): bool', (text: string) => succeeds(() => parse(text)), parsingCost),
   declare(
     'isSemver(string, bool): bool',
-    (text: string, normalize: boolean) => succeeds(() => parse(text, normalize)),
+    (text: string, shouldNormalize: boolean) => succeeds(() => parse(text, shouldNormalize)),
     parsingCost,
   ),
   declare(`${type}->major(): int`, ({ numbers }: Semver) => numbers[0] ?? 0n),

@@ -19,7 +19,7 @@ import {
   isEqual,
   joinLists,
   type MapValue,
-  noOverload,
+  noOverloadError,
   parseDuration,
   parseTimestamp,
   sizeOf,
@@ -101,10 +101,10 @@ const arithmetic: Library = [
   declare('!_(bool): bool', (a: boolean) => !a),
 ];
 
-type Ordered = bigint | number | string | boolean;
+type SortKey = bigint | number | string | boolean;
 
 /** The number or text by which values of a type are ordered. */
-function orderOf(value: Value): Ordered {
+function sortKeyOf(value: Value): SortKey {
   if (value instanceof Uint) return value.value;
   if (value instanceof Timestamp || value instanceof Duration) return value.nanos;
   if (typeof value === 'object') throw new EvaluationError('no such overload');
@@ -116,7 +116,7 @@ export function isLess(a: Value, b: Value): boolean {
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) < 0;
   if (typeof a === 'string' && typeof b === 'string')
     return /[\ud800-\udfff]/.test(a + b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0 : a < b;
-  const [left, right] = [orderOf(a), orderOf(b)];
+  const [left, right] = [sortKeyOf(a), sortKeyOf(b)];
   // Like in cel-go, an int and a double are compared as doubles.
   return typeof left === typeof right ? left < right : Number(left) < Number(right);
 }
@@ -126,12 +126,12 @@ const comparableTypePairs = [
   ...['bool', 'string', 'bytes', 'timestamp', 'duration'].map((type) => [type, type]),
   ...numericTypes.flatMap((a) => numericTypes.map((b) => [a, b])),
 ];
-const isNan = (a: Value, b: Value) => Number.isNaN(a) || Number.isNaN(b);
+const isEitherNaN = (a: Value, b: Value) => Number.isNaN(a) || Number.isNaN(b);
 const comparisons: Library = comparableTypePairs.flatMap(([a, b]) => [
   declare(`_<_(${a}, ${b}): bool`, isLess, comparisonCost),
-  declare(`_<=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isNan(x, y) && !isLess(y, x), comparisonCost),
+  declare(`_<=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isEitherNaN(x, y) && !isLess(y, x), comparisonCost),
   declare(`_>_(${a}, ${b}): bool`, (x: Value, y: Value) => isLess(y, x), comparisonCost),
-  declare(`_>=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isNan(x, y) && !isLess(x, y), comparisonCost),
+  declare(`_>=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isEitherNaN(x, y) && !isLess(x, y), comparisonCost),
 ]);
 
 const collectionFunctions: Library = [
@@ -246,20 +246,20 @@ const conversions: Library = [
 ];
 
 /** The interpreter evaluates these operators itself, because they do not need all of their operands. */
-const lazy: Library = [
+const shortCircuitOperators: Library = [
   '_&&_(bool, bool): bool',
   '_||_(bool, bool): bool',
   '_?_:_(bool, A, A): A',
   '@not_strictly_false(bool): bool',
 ].map((signature) =>
   declare(signature, () => {
-    throw noOverload();
+    throw noOverloadError();
   }),
 );
 
 /** The standard functions and operators of CEL. */
 export const standardLibrary: Library = [
-  ...lazy,
+  ...shortCircuitOperators,
   ...arithmetic,
   ...comparisons,
   ...collectionFunctions,

@@ -18,13 +18,13 @@ const hasNoSurrogates = (text: string) => !/[\ud800-\udfff]/.test(text);
 const codePointsOf = (text: string): ArrayLike<string> & Iterable<string> =>
   hasNoSurrogates(text) ? text : [...text];
 
-function outOfRange(index: bigint): EvaluationError {
+function outOfRangeError(index: bigint): EvaluationError {
   return new EvaluationError(`index out of range: ${index}`);
 }
 
 function charAt(text: string, index: bigint): string {
   const codePoints = codePointsOf(text);
-  if (index < 0n || index > BigInt(codePoints.length)) throw outOfRange(index);
+  if (index < 0n || index > BigInt(codePoints.length)) throw outOfRangeError(index);
   return codePoints[Number(index)] ?? '';
 }
 
@@ -34,8 +34,8 @@ function substring(text: string, from: bigint, to?: bigint): string {
   const end = to ?? length;
   if (from > end && to !== undefined)
     throw new EvaluationError(`invalid substring range. start: ${from}, end: ${end}`);
-  if (from < 0n || from > length) throw outOfRange(from);
-  if (end < 0n || end > length) throw outOfRange(end);
+  if (from < 0n || from > length) throw outOfRangeError(from);
+  if (end < 0n || end > length) throw outOfRangeError(end);
   return typeof codePoints === 'string'
     ? codePoints.slice(Number(from), Number(end))
     : [...codePoints].slice(Number(from), Number(end)).join('');
@@ -49,14 +49,14 @@ const toUtf16Index = (text: string, index: bigint) =>
 
 function indexOf(text: string, part: string, from = 0n): bigint {
   if (part === '') return from;
-  if (from < 0n || from > BigInt(codePointsOf(text).length)) throw outOfRange(from);
+  if (from < 0n || from > BigInt(codePointsOf(text).length)) throw outOfRangeError(from);
   return toCodePointIndex(text, text.indexOf(part, toUtf16Index(text, from)));
 }
 
 function lastIndexOf(text: string, part: string, from?: bigint): bigint {
   const length = BigInt(codePointsOf(text).length);
   if (part === '') return from ?? length;
-  if (from !== undefined && (from < 0n || from >= length)) throw outOfRange(from);
+  if (from !== undefined && (from < 0n || from >= length)) throw outOfRangeError(from);
   return toCodePointIndex(
     text,
     text.lastIndexOf(part, from === undefined ? Infinity : toUtf16Index(text, from)),

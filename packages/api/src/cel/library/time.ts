@@ -1,24 +1,24 @@
 import { declare, type Library } from '../functions.js';
 import { type Duration, EvaluationError, type Timestamp } from '../values.js';
 
-const million = 1_000_000n;
+const nanosPerMs = 1_000_000n;
 
 /** The time in a zone, as a Date whose UTC fields have the zone's values. */
-function inZone({ nanos }: Timestamp, zone = 'UTC'): Date {
-  const ms = Number((nanos - (((nanos % million) + million) % million)) / million);
+function toZonedDate({ nanos }: Timestamp, zone = 'UTC'): Date {
+  const epochMs = Number((nanos - (((nanos % nanosPerMs) + nanosPerMs) % nanosPerMs)) / nanosPerMs);
   const offset = /^([+-]?)(\d{1,2}):(\d{2})$/.exec(zone);
   if (offset !== null) {
     const minutes = Number(offset[2]) * 60 + Number(offset[3]);
-    return new Date(ms + (offset[1] === '-' ? -minutes : minutes) * 60_000);
+    return new Date(epochMs + (offset[1] === '-' ? -minutes : minutes) * 60_000);
   }
-  if (zone === 'UTC' || zone === '') return new Date(ms);
-  return new Date(ms + offsetOf(zone, ms));
+  if (zone === 'UTC' || zone === '') return new Date(epochMs);
+  return new Date(epochMs + zoneOffsetMs(zone, epochMs));
 }
 
-function offsetOf(zone: string, ms: number): number {
+function zoneOffsetMs(zone: string, epochMs: number): number {
   let parts: Intl.DateTimeFormatPart[];
   try {
-    const numeric = {
+    const numericFields = {
       year: 'numeric',
       month: 'numeric',
       day: 'numeric',
@@ -30,9 +30,9 @@ function offsetOf(zone: string, ms: number): number {
       timeZone: zone,
       hourCycle: 'h23',
       era: 'short',
-      ...numeric,
+      ...numericFields,
     });
-    parts = format.formatToParts(new Date(ms));
+    parts = format.formatToParts(new Date(epochMs));
   } catch {
     throw new EvaluationError(`unknown time zone ${zone}`);
   }
@@ -40,10 +40,10 @@ function offsetOf(zone: string, ms: number): number {
   const year = parts.some(({ type, value }) => type === 'era' && value === 'BC')
     ? 1 - partValue('year')
     : partValue('year');
-  const local = new Date(0);
-  local.setUTCFullYear(year, partValue('month') - 1, partValue('day'));
-  local.setUTCHours(partValue('hour'), partValue('minute'), partValue('second'));
-  return local.getTime() - Math.floor(ms / 1000) * 1000;
+  const zonedDate = new Date(0);
+  zonedDate.setUTCFullYear(year, partValue('month') - 1, partValue('day'));
+  zonedDate.setUTCHours(partValue('hour'), partValue('minute'), partValue('second'));
+  return zonedDate.getTime() - Math.floor(epochMs / 1000) * 1000;
 }
 
 const dayMs = 86_400_000;
@@ -69,18 +69,18 @@ const timestampGetters: Readonly<Record<string, (date: Date) => number>> = {
  * sub-second part.
  */
 const units: Readonly<Record<string, (nanos: bigint) => bigint>> = {
-  getHours: (nanos) => nanos / (3_600_000n * million),
-  getMinutes: (nanos) => nanos / (60_000n * million),
-  getSeconds: (nanos) => nanos / (1000n * million),
-  getMilliseconds: (nanos) => (nanos / million) % 1000n,
+  getHours: (nanos) => nanos / (3_600_000n * nanosPerMs),
+  getMinutes: (nanos) => nanos / (60_000n * nanosPerMs),
+  getSeconds: (nanos) => nanos / (1000n * nanosPerMs),
+  getMilliseconds: (nanos) => (nanos / nanosPerMs) % 1000n,
 };
 
 /** CEL's accessors for timestamps and durations, such as `getHours()`. */
 export const timeLibrary: Library = [
   ...Object.entries(timestampGetters).flatMap(([name, getter]) => [
-    declare(`timestamp->${name}(): int`, (time: Timestamp) => BigInt(getter(inZone(time)))),
+    declare(`timestamp->${name}(): int`, (time: Timestamp) => BigInt(getter(toZonedDate(time)))),
     declare(`timestamp->${name}(string): int`, (time: Timestamp, zone: string) =>
-      BigInt(getter(inZone(time, zone))),
+      BigInt(getter(toZonedDate(time, zone))),
     ),
   ]),
   ...Object.entries(units).map(([name, unit]) =>

@@ -15,12 +15,12 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     const spec = request.at('spec');
     if (pemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
       spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
-    const [usages, seenUsages] = [spec.need('usages')?.items() ?? [], new Set()];
+    const [usages, seenUsages] = [spec.requireField('usages')?.items() ?? [], new Set()];
     for (const usage of usages) usage.oneOf();
     for (const usage of usages) usage.unique(seenUsages);
     if (spec.fields.signerName === 'kubernetes.io/legacy-unknown')
       spec.at('signerName').invalid('the legacy signerName is not allowed via this API version');
-    spec.need('signerName')?.check(checkSigner);
+    spec.requireField('signerName')?.check(checkSigner);
     spec
       .ifSet('expirationSeconds')
       ?.atLeast(600, 'may not specify a duration less than 600 seconds (10 minutes)');
@@ -79,8 +79,8 @@ function checkRequestConditions(request: Cursor<CertificateSigningRequest>, old:
   const [conditions, seenTypes] = [request.at('status').at('conditions'), new Set()];
   for (const condition of conditions.items()) {
     const type = condition.at('type');
-    condition.need('type');
-    condition.need('status')?.oneOf(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
+    condition.requireField('type');
+    condition.requireField('status')?.oneOf(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
     if (decisionTypes.includes(type.text) && decisionTypes.some((other) => other !== type.text && seenTypes.has(other)))
       type.invalid('Approved and Denied conditions are mutually exclusive');
     type.unique(seenTypes);

@@ -37,7 +37,7 @@ export const priorityClassValidator: Validator<PriorityClass> = {
       reportReservedName(`value of ${name.text} PriorityClass must be ${systemPriority}`);
     else if (priority.fields.globalDefault)
       reportReservedName(`globalDefault of ${name.text} PriorityClass must be false`);
-    priority.need('preemptionPolicy')?.oneOf(preemptionPolicies);
+    priority.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
   },
 };
 

@@ -12,15 +12,15 @@ const immutableText = 'field is immutable when `immutable` is set';
 
 export const configMapValidator: Validator<ConfigMap> = {
   strictFinalizers: true,
-  check(map, old) {
-    const { data, binaryData } = map.fields;
-    if (old?.immutable) checkImmutableFields(map, old, ['immutable', 'data', 'binaryData']);
-    for (const [key] of map.at('data').entries()) {
+  check(configMap, old) {
+    const { data, binaryData } = configMap.fields;
+    if (old?.immutable) checkImmutableFields(configMap, old, ['immutable', 'data', 'binaryData']);
+    for (const [key] of configMap.at('data').entries()) {
       key.checkFormat(configKey);
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
     }
-    for (const [key] of map.at('binaryData').entries()) key.checkFormat(configKey);
-    map.reportedAt('[]').maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
+    for (const [key] of configMap.at('binaryData').entries()) key.checkFormat(configKey);
+    configMap.reportedAt('[]').maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
   },
 };
 
@@ -48,25 +48,25 @@ function totalBytes(data: StringMap | undefined, encoding: 'utf8' | 'base64'): n
 function checkSecretType(secret: Cursor<Secret>): void {
   const data = secret.at('data');
   // The key must be present, but its value may be empty.
-  const needKey = (key: string) => data.ifSet(key) ?? data.need(key);
+  const requireKey = (key: string) => data.ifSet(key) ?? data.requireField(key);
   switch (secret.fields.type) {
     case 'kubernetes.io/service-account-token':
-      secret.at('metadata').at('annotations').need('kubernetes.io/service-account.name');
+      secret.at('metadata').at('annotations').requireField('kubernetes.io/service-account.name');
       break;
     case 'kubernetes.io/dockercfg':
-      needKey('.dockercfg')?.check(checkJsonObject);
+      requireKey('.dockercfg')?.check(checkJsonObject);
       break;
     case 'kubernetes.io/dockerconfigjson':
-      needKey('.dockerconfigjson')?.check(checkJsonObject);
+      requireKey('.dockerconfigjson')?.check(checkJsonObject);
       break;
     case 'kubernetes.io/basic-auth':
-      if (!data.ifSet('username') && !data.ifSet('password')) ['username', 'password'].forEach(needKey);
+      if (!data.ifSet('username') && !data.ifSet('password')) ['username', 'password'].forEach(requireKey);
       break;
     case 'kubernetes.io/ssh-auth':
-      data.need('ssh-privatekey');
+      data.requireField('ssh-privatekey');
       break;
     case 'kubernetes.io/tls':
-      ['tls.crt', 'tls.key'].forEach(needKey);
+      ['tls.crt', 'tls.key'].forEach(requireKey);
   }
 }
 

@@ -30,14 +30,14 @@ export const eventValidator: Validator<Event> = {
     const series = event.ifSet('series');
     if (series !== undefined && series.at('count').number < 2)
       series.at('count').invalid('should be at least 2', '');
-    series?.need('lastObservedTime');
+    series?.requireField('lastObservedTime');
     if (old !== undefined) {
       for (const name of immutableFields) event.at(name).immutable(old[name]);
       event.at('reportingComponent').reportedAt('reportingController').immutable(old.reportingComponent);
       event.at('reportingInstance').immutable(old.reportingInstance);
       return;
     }
-    event.need('eventTime');
+    event.requireField('eventTime');
     const type = event.at('type');
     if (type.text !== 'Normal' && type.text !== 'Warning')
       type.invalid(`has invalid value: ${type.text}`, '');
@@ -50,20 +50,20 @@ export const eventValidator: Validator<Event> = {
 
 function checkEvent(event: Cursor<Event>, reporterField: string): void {
   const { eventTime, metadata } = event.fields;
-  const involved = event.at('involvedObject').at('namespace');
+  const involvedNamespace = event.at('involvedObject').at('namespace');
   const namespace = metadata?.namespace ?? 'default';
   // Events about cluster-wide objects belong in these namespaces.
   const allowedNamespaces = eventTime === undefined ? ['default'] : ['default', 'kube-system'];
   const namespaceMatches =
-    involved.text === ''
+    involvedNamespace.text === ''
       ? allowedNamespaces.includes(namespace)
-      : eventTime !== undefined || involved.text === namespace;
-  if (!namespaceMatches) involved.invalid('does not match event.namespace');
+      : eventTime !== undefined || involvedNamespace.text === namespace;
+  if (!namespaceMatches) involvedNamespace.invalid('does not match event.namespace');
   if (eventTime === undefined) return;
   const reporter = event.at('reportingComponent').reportedAt(reporterField);
   if (reporter.text === '') reporter.required();
   reporter.checkFormat(qualifiedName);
-  for (const name of ['reportingInstance', 'action', 'reason'] as const) checkLength(event.need(name), 128);
+  for (const name of ['reportingInstance', 'action', 'reason'] as const) checkLength(event.requireField(name), 128);
   checkLength(event.ifSet('message'), 1024);
 }
 

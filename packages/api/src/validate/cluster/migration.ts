@@ -4,7 +4,7 @@ import { dnsSubdomain } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 
 /** Returns the types of the conditions that are true. */
-export function migrationStates({ status }: Partial<StorageVersionMigration>): string[] {
+export function trueConditionTypes({ status }: Partial<StorageVersionMigration>): string[] {
   return (status?.conditions ?? []).filter(({ status }) => status === 'True').map(({ type }) => type);
 }
 
@@ -12,7 +12,7 @@ export const migrationValidator: Validator<StorageVersionMigration> = {
   strictFinalizers: true,
   check(migration, old) {
     const target = migration.at('spec').at('resource');
-    target.need('resource', 'resource is required')?.checkFormat(dnsSubdomain);
+    target.requireField('resource', 'resource is required')?.checkFormat(dnsSubdomain);
     if (target.fields.group) target.at('group').checkFormat(dnsSubdomain);
     if (old !== undefined) migration.at('spec').immutable(old.spec);
   },
@@ -22,7 +22,7 @@ export const migrationValidator: Validator<StorageVersionMigration> = {
     if (/\D/.test(version.text)) version.invalid('must be a non-negative integer');
     checkConditions(conditions);
     if (old.status?.resourceVersion) version.immutable(old.status.resourceVersion);
-    const [newStates, oldStates] = [migrationStates(migration.fields), migrationStates(old)];
+    const [newStates, oldStates] = [trueConditionTypes(migration.fields), trueConditionTypes(old)];
     if (['Running', 'Succeeded', 'Failed'].filter((type) => newStates.includes(type)).length > 1)
       conditions.invalid('only one of Running, Succeeded and Failed may be true');
     for (const type of ['Succeeded', 'Failed'])

@@ -42,7 +42,7 @@ function checkTaints(taints: Cursor<Taint[]>): void {
   for (const taint of taints.items()) {
     taint.at('key').checkFormat(qualifiedName);
     taint.at('value').checkFormat(taintValue);
-    taint.need('effect')?.oneOf(taintEffects);
+    taint.requireField('effect')?.oneOf(taintEffects);
     if (repeats(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
       taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');
   }
@@ -56,10 +56,10 @@ function checkNodeResources(status: Cursor<NodeStatus>): void {
 
 function checkPodCidrs(list: Cursor<string[]>): void {
   const ranges = list.value ?? [];
-  const malformed = list.items().map(checkCidr).indexOf(false);
+  const malformedIndex = list.items().map(checkCidr).indexOf(false);
   if (ranges.length < 2) return;
-  if (malformed >= 0) {
-    const cause = `invalid CIDR[${malformed}]: <nil> (invalid CIDR address: ${ranges[malformed]})`;
+  if (malformedIndex >= 0) {
+    const cause = `invalid CIDR[${malformedIndex}]: <nil> (invalid CIDR address: ${ranges[malformedIndex]})`;
     list.errors.push(
       fieldErrors.internal(
         list.path,

@@ -17,7 +17,7 @@ import { checkSigner } from './certificates.js';
  * separately.
  */
 
-const outcomes = ['Issued', 'Denied', 'Failed'];
+const outcomeTypes = ['Issued', 'Denied', 'Failed'];
 const keyTypes = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519'];
 const lifetimeSecondsMin = 3_600;
 /** One day for kubernetes.io signers, and 91 days for other signers. */
@@ -50,20 +50,20 @@ export function checkBundleSource(source: Cursor<ClusterTrustBundleProjection>):
   const [name, signer] = [source.ifSet('name'), source.ifSet('signerName')];
   if (name && signer) source.invalid('only one of name and signerName may be used');
   else if (name) {
-    source.need('name', 'must be a valid object name');
+    source.requireField('name', 'must be a valid object name');
     for (const detail of bundleNameFormat(name.text.split(':').slice(0, -1).join('/'))(name.text))
       name.invalid(`not a valid clustertrustbundlename: ${detail}`);
     source.ifSet('labelSelector')?.invalid('labelSelector must be unset if name is specified');
   } else if (signer) {
-    source.need('signerName', 'must be a valid signer name');
+    source.requireField('signerName', 'must be a valid signer name');
     // Kubernetes reports an empty name twice.
-    source.need('signerName')?.check(checkSigner);
+    source.requireField('signerName')?.check(checkSigner);
     checkSelector(source.at('labelSelector'));
   } else source.required('either name or signerName must be specified');
 }
 
 export function checkCertificateSource(source: Cursor<PodCertificateProjection>): void {
-  source.need('signerName')?.check(checkSigner);
+  source.requireField('signerName')?.check(checkSigner);
   source.ifSet('userAnnotations')?.check(checkUserAnnotations);
   source.at('keyType').oneOf(keyTypes);
   const [expirationSeconds, max] = [source.ifSet('maxExpirationSeconds'), lifetimeSecondsMax(source.fields.signerName)];
@@ -82,7 +82,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
   check(request, old) {
     const spec = request.at('spec');
     if (old !== undefined) return spec.immutable(old.spec);
-    spec.need('signerName')?.check(checkSigner);
+    spec.requireField('signerName')?.check(checkSigner);
     spec.ifSet('unverifiedUserAnnotations')?.check(checkUserAnnotations);
     for (const subject of ['pod', 'serviceAccount', 'node'] as const) {
       spec.at(`${subject}Name`).checkFormat(dnsSubdomain);
@@ -92,7 +92,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     }
     const [min, max] = [lifetimeSecondsMin, lifetimeSecondsMax(spec.fields.signerName)];
     spec.at('maxExpirationSeconds').between(min, max, `must be in the range [${min}, ${max}]`);
-    const stub = spec.need('stubPKCS10Request');
+    const stub = spec.requireField('stubPKCS10Request');
     stub?.maxBytes(10 * 1024, Buffer.from(stub.text, 'base64').length);
   },
   status(request, old) {
@@ -100,7 +100,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     const conditions = status.at('conditions');
     for (const [at, condition] of conditions.items().entries()) {
       const reported = condition.reportedAt(conditions, `.[${at}]`);
-      if (!reported.at('type').oneOf(outcomes)) continue;
+      if (!reported.at('type').oneOf(outcomeTypes)) continue;
       if (at > 0)
         reported
           .at('type')

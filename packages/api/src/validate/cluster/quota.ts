@@ -4,7 +4,7 @@ import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import type { StringMap } from '../metadata.js';
 import { checkAmount, isQuotaResource, resourceName } from '../resources.js';
-import { notAnOperator } from '../selectors.js';
+import { invalidOperatorText } from '../selectors.js';
 
 const podResources = [
   'pods',
@@ -29,15 +29,15 @@ export const quotaValidator: Validator<ResourceQuota> = {
   check(quota, old) {
     const spec = quota.at('spec');
     checkQuotaAmounts(spec.at('hard'));
-    const limited = Object.keys(spec.at('hard').fields).filter(isQuotaResource);
+    const limitedResources = Object.keys(spec.at('hard').fields).filter(isQuotaResource);
     const scopes = spec.at('scopes');
-    for (const scope of scopes.value ?? []) checkScope(scope, limited, { name: scopes, list: scopes });
+    for (const scope of scopes.value ?? []) checkScope(scope, limitedResources, { name: scopes, list: scopes });
     checkConflicts(scopes.value ?? [], scopes);
     const selector = spec.at('scopeSelector');
     const expressions = selector.at('matchExpressions');
     for (const expression of expressions.items().map((item) => item.reportedAt(expressions))) {
       const name = expression.at('scopeName');
-      checkScope(name.text, limited, { name, list: selector.reportedAt(expressions) });
+      checkScope(name.text, limitedResources, { name, list: selector.reportedAt(expressions) });
       checkScopeOperator(expression);
     }
     checkConflicts(
@@ -65,13 +65,13 @@ function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
 
 function checkScope(
   scope: string,
-  limited: readonly string[],
+  limitedResources: readonly string[],
   errorFields: Record<'name' | 'list', Cursor<unknown>>,
 ): void {
   const allowedResources = resourcesOfScope.get(scope);
   if (allowedResources === undefined) errorFields.name.invalid('unsupported scope');
   else
-    for (const name of limited)
+    for (const name of limitedResources)
       if (!allowedResources.includes(name)) errorFields.list.invalid('unsupported scope applied to resource');
 }
 
@@ -85,7 +85,7 @@ function checkScopeOperator(expression: Cursor<ScopedResourceSelectorRequirement
   if (resourcesOfScope.has(scopeName) && !scopeName.endsWith('Class') && operator !== 'Exists')
     expression.at('operator').invalid(mustBeExistsMessage);
   if (operator === 'In' || operator === 'NotIn')
-    expression.need(
+    expression.requireField(
       'values',
       "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector",
     );
@@ -93,5 +93,5 @@ function checkScopeOperator(expression: Cursor<ScopedResourceSelectorRequirement
     expression
       .ifSet('values')
       ?.invalid("must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector");
-  else expression.at('operator').invalid(notAnOperator);
+  else expression.at('operator').invalid(invalidOperatorText);
 }

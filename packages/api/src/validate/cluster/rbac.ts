@@ -13,17 +13,17 @@ export const roleValidator: Validator<ClusterRole> = {
     for (const rule of role.itemsAt('rules')) {
       const { apiGroups, resources, resourceNames } = rule.fields;
       const urls = rule.ifSet('nonResourceURLs');
-      rule.need('verbs', 'verbs must contain at least one value');
+      rule.requireField('verbs', 'verbs must contain at least one value');
       if (role.fields.kind === 'Role') urls?.invalid('namespaced rules cannot apply to non-resource URLs');
       if (apiGroups || resources || resourceNames)
         urls?.invalid('rules cannot apply to both regular resources and non-resource URLs');
       if (urls !== undefined) continue;
-      rule.need('apiGroups', 'resource rules must supply at least one api group');
-      rule.need('resources', 'resource rules must supply at least one resource');
+      rule.requireField('apiGroups', 'resource rules must supply at least one api group');
+      rule.requireField('resources', 'resource rules must supply at least one resource');
     }
     const selectors = role
       .ifSet('aggregationRule')
-      ?.need(
+      ?.requireField(
         'clusterRoleSelectors',
         'at least one clusterRoleSelector required if aggregationRule is non-nil',
       );
@@ -40,13 +40,13 @@ export const roleBindingValidator: Validator<RoleBinding> = {
     const role = binding.at('roleRef');
     role.at('apiGroup').oneOf([rbacGroup]);
     role.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
-    role.need('name')?.checkFormat(pathSegment);
+    role.requireField('name')?.checkFormat(pathSegment);
     for (const subject of binding.itemsAt('subjects')) {
-      const name = subject.need('name');
+      const name = subject.requireField('name');
       if (subject.fields.kind === 'ServiceAccount') {
         name?.checkFormat(dnsSubdomain);
         subject.at('apiGroup').oneOf(['']);
-        if (!isNamespaced) subject.need('namespace');
+        if (!isNamespaced) subject.requireField('namespace');
       } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))
         subject.at('apiGroup').oneOf([rbacGroup]);
     }

@@ -4,7 +4,7 @@ import { Cursor } from '../cursor.js';
 import { labelValue, qualifiedName } from '../formats.js';
 import { checkOperator } from '../selectors.js';
 
-const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
+const knownOperators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
 
 /**
  * Checks the selectors of an access review. Unknown operators are accepted, because a later Kubernetes
@@ -20,13 +20,13 @@ export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError
     if (selector.fields.requirements)
       selector.ifSet('rawSelector')?.invalid('may not specified at the same time as requirements');
     else if (!selector.fields.rawSelector)
-      selector.need(
+      selector.requireField(
         'requirements',
         `when ${selector.path} is specified, requirements or rawSelector is required`,
       );
     for (const requirement of selector.itemsAt('requirements')) {
-      if (name === 'fieldSelector') requirement.need('key', 'must be specified');
-      if (operators.includes(requirement.at('operator').text)) checkOperator(requirement);
+      if (name === 'fieldSelector') requirement.requireField('key', 'must be specified');
+      if (knownOperators.includes(requirement.at('operator').text)) checkOperator(requirement);
       if (name === 'fieldSelector') continue;
       requirement.at('key').checkFormat(qualifiedName);
       for (const value of requirement.itemsAt('values')) value.checkFormat(labelValue);

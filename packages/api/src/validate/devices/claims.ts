@@ -97,7 +97,7 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
   checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
   checkList(claim.at('constraints'), (constraint) => {
     checkRequestNames(constraint.at('requests'), declaredNames);
-    const attribute = constraint.ifSet('matchAttribute') ?? constraint.need('matchAttribute');
+    const attribute = constraint.ifSet('matchAttribute') ?? constraint.requireField('matchAttribute');
     attribute?.check(checkAttributeName);
     if (attribute?.text && !attribute.text.includes('/')) attribute.invalid('must include a domain');
   });
@@ -123,7 +123,7 @@ function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
 }
 
 function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {
-  request.need('deviceClassName')?.checkFormat(dnsSubdomain);
+  request.requireField('deviceClassName')?.checkFormat(dnsSubdomain);
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
     request.ifSet('count')?.invalid("must not be specified when allocationMode is 'All'");
@@ -144,7 +144,7 @@ function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: Re
     checkDeviceName(result);
   });
   const checkAllocationConfig = (configuration: Cursor<DeviceAllocationConfiguration>) => {
-    configuration.need('source')?.oneOf(['FromClaim', 'FromClass']);
+    configuration.requireField('source')?.oneOf(['FromClaim', 'FromClass']);
     checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
   };

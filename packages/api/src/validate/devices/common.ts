@@ -7,7 +7,7 @@ import type { Cursor } from '../cursor.js';
 import { dnsSubdomain, regexFormat } from '../formats.js';
 import { checkDriverName } from '../names.js';
 
-const identifier = regexFormat(
+const cIdentifierFormat = regexFormat(
   '[A-Za-z_][A-Za-z0-9_]*',
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_'",
   ['my_name', 'MY_NAME', 'MyName'],
@@ -39,13 +39,13 @@ export function checkList<T>(
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
 export function checkDeviceSelector(selector: Cursor<DeviceSelector>): void {
-  selector.need('cel')?.at('expression').maxBytes(rawBytesMax);
+  selector.requireField('cel')?.at('expression').maxBytes(rawBytesMax);
 }
 
 export function checkConfiguration(configuration: Cursor<DeviceClassConfiguration>): void {
-  const opaque = configuration.need('opaque');
-  opaque?.at('driver').check(checkDriverName);
-  opaque?.need('parameters')?.check(checkRawObject);
+  const opaqueConfig = configuration.requireField('opaque');
+  opaqueConfig?.at('driver').check(checkDriverName);
+  opaqueConfig?.requireField('parameters')?.check(checkRawObject);
 }
 
 export function checkRawObject(raw: Cursor<unknown>): void {
@@ -68,6 +68,6 @@ export function checkAttributeName(name: Cursor<string>): void {
   if (id === '') name.required(domain === undefined ? 'name required' : 'the name must not be empty');
   else {
     name.withValue(id).maxBytes(32);
-    name.withValue(id).checkFormat(identifier);
+    name.withValue(id).checkFormat(cIdentifierFormat);
   }
 }

@@ -85,7 +85,7 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
 function checkTaint(taint: Cursor<DeviceTaint>): void {
   taint.at('key').checkFormat(qualifiedName);
   taint.ifSet('value')?.checkFormat(labelValue);
-  taint.need('effect')?.oneOf();
+  taint.requireField('effect')?.oneOf();
 }
 
 function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {

@@ -13,7 +13,7 @@ export const apiServiceValidator: Validator<APIService> = {
           `${version}.${group}`,
           `must be \`spec.version+"."+spec.group\`: "${version}.${group}"`,
         );
-    if (version !== 'v1') spec.need('group', 'only v1 may have an empty group and it better be legacy kube');
+    if (version !== 'v1') spec.requireField('group', 'only v1 may have an empty group and it better be legacy kube');
     spec.ifSet('group')?.checkFormat(dnsSubdomain);
     spec.at('version').checkFormat(dns1035Label);
     spec.at('groupPriorityMinimum').between(1, 20_000, 'must be positive and less than 20000');
@@ -30,8 +30,8 @@ export const apiServiceValidator: Validator<APIService> = {
       spec.ifSet('insecureSkipTLSVerify')?.invalid('local APIServices may not have insecureSkipTLSVerify');
       return;
     }
-    service.need('namespace');
-    service.need('name');
+    service.requireField('namespace');
+    service.requireField('name');
     service.at('port').between(1, 65_535, 'port is not valid: must be between 1 and 65535, inclusive');
     if (insecureSkipTLSVerify && caBundle)
       spec.at('insecureSkipTLSVerify').invalid('may not be true if caBundle is present');

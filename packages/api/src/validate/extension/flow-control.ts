@@ -32,15 +32,15 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
     precedence.atMost(10_000, 'must not be greater than 10000');
     if (precedence.value === 1 && schema.fields.metadata?.name !== 'exempt')
       precedence.invalid("only the schema named 'exempt' may have matchingPrecedence 1");
-    const [method, methods] = [spec.ifSet('distinguisherMethod'), ['ByNamespace', 'ByUser']];
-    if (method !== undefined && !methods.includes(method.at('type').text))
-      method.reportedAt(method, '.type').unsupported(methods);
+    const [method, supportedMethods] = [spec.ifSet('distinguisherMethod'), ['ByNamespace', 'ByUser']];
+    if (method !== undefined && !supportedMethods.includes(method.at('type').text))
+      method.reportedAt(method, '.type').unsupported(supportedMethods);
     spec
       .at('priorityLevelConfiguration')
-      .need('name', 'must reference a priority level')
+      .requireField('name', 'must reference a priority level')
       ?.checkFormat(dnsSubdomain);
     for (const rule of spec.itemsAt('rules')) {
-      rule.need('subjects', 'subjects must contain at least one value')?.items().forEach(checkSubject);
+      rule.requireField('subjects', 'subjects must contain at least one value')?.items().forEach(checkSubject);
       if (!rule.fields.resourceRules && !rule.fields.nonResourceRules)
         rule.required('at least one of resourceRules and nonResourceRules has to be non-empty');
       rule.itemsAt('resourceRules').forEach(checkResourceRule);
@@ -54,7 +54,7 @@ function checkFlowStatus(status: Cursor<FlowSchemaStatus>): void {
   const types = new Set();
   for (const condition of status.itemsAt('conditions')) {
     condition.at('type').unique(types);
-    condition.need('type');
+    condition.requireField('type');
   }
 }
 
@@ -62,10 +62,10 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
   const subjectField = subjectFields.find(([kind]) => kind === subject.fields.kind);
   if (!subject.at('kind').oneOf() || subjectField === undefined) return;
   const [kind, field] = subjectField;
-  const name = subject.need(field, `${field} is required when subject kind is '${kind}'`)?.need('name');
+  const name = subject.requireField(field, `${field} is required when subject kind is '${kind}'`)?.requireField('name');
   if (field === 'serviceAccount') {
     if (name?.text !== '*') name?.checkFormat(dnsSubdomain);
-    subject.ifSet(field)?.need('namespace', 'must specify namespace for service account')?.checkFormat(dnsLabel);
+    subject.ifSet(field)?.requireField('namespace', 'must specify namespace for service account')?.checkFormat(dnsLabel);
   }
   for (const [otherKind, otherField] of subjectFields)
     if (otherField !== field)
@@ -80,12 +80,12 @@ function checkVerbs(list: Cursor<string[]>): void {
 
 function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
   checkVerbs(rule.at('verbs'));
-  rule.need('apiGroups', 'resource rules must supply at least one api group');
+  rule.requireField('apiGroups', 'resource rules must supply at least one api group');
   checkWildcard(rule.at('apiGroups'), 'api groups');
-  rule.need('resources', 'resource rules must supply at least one resource');
+  rule.requireField('resources', 'resource rules must supply at least one resource');
   checkWildcard(rule.at('resources'), 'resources');
   if (!rule.fields.clusterScope)
-    rule.need('namespaces', 'resource rules that are not cluster scoped must supply at least one namespace');
+    rule.requireField('namespaces', 'resource rules that are not cluster scoped must supply at least one namespace');
   if (checkWildcard(rule.at('namespaces'), 'namespaces')) return;
   for (const name of rule.itemsAt('namespaces'))
     for (const detail of dnsLabel(name.text))
@@ -102,7 +102,7 @@ const urlRules = [
 
 function checkUrlRule(rule: Cursor<NonResourcePolicyRule>): void {
   checkVerbs(rule.at('verbs'));
-  const urls = rule.need('nonResourceURLs', 'nonResourceURLs must contain at least one value');
+  const urls = rule.requireField('nonResourceURLs', 'nonResourceURLs must contain at least one value');
   if (urls === undefined || checkWildcard(urls, 'non-resource URLs')) return;
   for (const url of urls.items()) {
     const violated = urlRules.find(([pattern]) => pattern.test(url.text));
@@ -122,7 +122,7 @@ export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
       checkShares(spec.at('exempt'));
     } else if (type.oneOf()) {
       spec.ifSet('exempt')?.forbidden('must be nil if the type is Limited');
-      spec.need('limited', 'must not be empty when type is Limited')?.check(checkLimitedLevel);
+      spec.requireField('limited', 'must not be empty when type is Limited')?.check(checkLimitedLevel);
     }
   },
   status: (level) => checkFlowStatus(level.at('status')),
@@ -140,7 +140,7 @@ function checkLimitedLevel(level: Cursor<LimitedPriorityLevelConfiguration>): vo
     response.ifSet('queuing')?.forbidden('must be nil if limited.limitResponse.type is not Limited');
   else if (response.at('type').oneOf())
     response
-      .need('queuing', 'must not be empty if limited.limitResponse.type is Limited')
+      .requireField('queuing', 'must not be empty if limited.limitResponse.type is Limited')
       ?.check(checkQueuing);
   level.at('borrowingLimitPercent').atLeast(0, 'if specified, must be a non-negative integer');
 }

@@ -12,15 +12,15 @@ export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
     name.checkFormat(pathSegment);
     name.unique(seenNames);
   }
-  rule.need('operations');
+  rule.requireField('operations');
   checkWildcard(rule.at('operations'), 'operations');
   for (const operation of rule.itemsAt('operations')) operation.oneOf();
-  rule.need('apiGroups');
+  rule.requireField('apiGroups');
   checkWildcard(rule.at('apiGroups'), 'API groups');
-  rule.need('apiVersions');
+  rule.requireField('apiVersions');
   checkWildcard(rule.at('apiVersions'), 'API versions');
   for (const version of rule.itemsAt('apiVersions')) if (version.text === '') version.required();
-  rule.need('resources')?.check(checkRuleResources);
+  rule.requireField('resources')?.check(checkRuleResources);
   rule.ifSet('scope')?.oneOf();
 }
 
@@ -47,7 +47,7 @@ export function checkMatchResources(match: Cursor<MatchResources>): void {
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
-export function needExpression(expression: Cursor<string>, detail = ''): void {
+export function requireExpression(expression: Cursor<string>, detail = ''): void {
   if (expression.text.trim() === '') expression.required(detail);
 }
 
@@ -55,8 +55,8 @@ export function checkMatchConditions(conditions: Cursor<MatchCondition[]>): void
   conditions.maxItems(64);
   const seenNames = new Set();
   for (const condition of conditions.items()) {
-    needExpression(condition.at('expression'));
-    const name = condition.need('name');
+    requireExpression(condition.at('expression'));
+    const name = condition.requireField('name');
     name?.checkFormat(qualifiedName);
     name?.unique(seenNames);
   }

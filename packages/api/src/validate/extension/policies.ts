@@ -16,7 +16,7 @@ import {
   dns1035Label,
   dnsSubdomain,
   type Format,
-  inAnyCase,
+  caseInsensitive,
   pathSegment,
   qualifiedName,
   withJoinedErrors,
@@ -24,7 +24,7 @@ import {
 import { checkConditions } from '../metadata.js';
 import { groupVersionFormat } from '../names.js';
 import { checkSelector } from '../selectors.js';
-import { checkMatchConditions, checkMatchResources, needExpression } from './matching.js';
+import { checkMatchConditions, checkMatchResources, requireExpression } from './matching.js';
 
 const reservedWords = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
@@ -45,14 +45,14 @@ export const validatingPolicyValidator: Validator<ValidatingAdmissionPolicy> = {
     checkPolicy(spec);
     if (!spec.fields.validations && !spec.fields.auditAnnotations)
       for (const name of ['validations', 'auditAnnotations'] as const)
-        spec.need(name, 'validations or auditAnnotations must contain at least one item');
+        spec.requireField(name, 'validations or auditAnnotations must contain at least one item');
     spec.itemsAt('validations').forEach(checkValidation);
     checkAuditAnnotations(spec.at('auditAnnotations'), policy.fields.metadata?.name);
   },
   status(policy) {
     for (const warning of policy.at('status').at('typeChecking').itemsAt('expressionWarnings')) {
-      warning.need('warning');
-      warning.need('fieldRef')?.checkFormat(fieldRefFormat);
+      warning.requireField('warning');
+      warning.requireField('fieldRef')?.checkFormat(fieldRefFormat);
     }
     checkConditions(policy.at('status').at('conditions'));
   },
@@ -62,28 +62,28 @@ export const mutatingPolicyValidator: Validator<MutatingAdmissionPolicy> = {
   check(policy) {
     const spec = policy.at('spec');
     checkPolicy(spec);
-    for (const mutation of spec.itemsAt('mutations')) mutation.need('patchType')?.oneOf();
-    spec.need('reinvocationPolicy')?.oneOf();
+    for (const mutation of spec.itemsAt('mutations')) mutation.requireField('patchType')?.oneOf();
+    spec.requireField('reinvocationPolicy')?.oneOf();
   },
 };
 
 function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
   spec.at('failurePolicy').oneOf();
   spec.ifSet('paramKind')?.check(checkParamKind);
-  const constraints = spec.need('matchConstraints');
+  const constraints = spec.requireField('matchConstraints');
   constraints?.check(checkMatchResources);
-  constraints?.need('resourceRules');
+  constraints?.requireField('resourceRules');
   checkMatchConditions(spec.at('matchConditions'));
   for (const variable of spec.itemsAt('variables')) {
-    const name = variable.need('name', 'name is not specified');
+    const name = variable.requireField('name', 'name is not specified');
     if (name !== undefined && (!/^[_a-zA-Z]\w*$/.test(name.text) || reservedWords.has(name.text)))
       name.invalid('must be a valid CEL identifier');
-    needExpression(variable.at('expression'), noExpressionText);
+    requireExpression(variable.at('expression'), noExpressionText);
   }
 }
 
 function checkParamKind(param: Cursor<ParamKind>): void {
-  const apiVersion = param.need('apiVersion');
+  const apiVersion = param.requireField('apiVersion');
   if (apiVersion?.checkFormat(groupVersionFormat)) {
     const [version, group] = apiVersion.text.split('/').reverse();
     if (group) apiVersion.withValue(group).checkFormat(withJoinedErrors(dnsSubdomain));
@@ -91,14 +91,14 @@ function checkParamKind(param: Cursor<ParamKind>): void {
     else apiVersion.invalid('version must be specified');
   }
   param
-    .need('kind')
+    .requireField('kind')
     ?.checkFormat(
-      withJoinedErrors(inAnyCase(dns1035Label), ',', 'may have mixed case, but should otherwise match: '),
+      withJoinedErrors(caseInsensitive(dns1035Label), ',', 'may have mixed case, but should otherwise match: '),
     );
 }
 
 function checkValidation(validation: Cursor<Validation>): void {
-  needExpression(validation.at('expression'), noExpressionText);
+  requireExpression(validation.at('expression'), noExpressionText);
   const message = validation.ifSet('message');
   for (const field of [validation.ifSet('messageExpression'), message])
     if (field?.text.trim() === '') field.invalid('must be non-empty if specified');
@@ -113,7 +113,7 @@ function checkAuditAnnotations(annotations: Cursor<AuditAnnotation[]>, policyNam
     const key = annotation.at('key');
     if (policyName) key.withValue(`${policyName}/${key.text}`).checkFormat(qualifiedName);
     else key.invalid('requires metadata.name be non-empty');
-    needExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
+    requireExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
     key.unique(seenKeys);
   }
 }
@@ -127,7 +127,7 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
     checkPolicyBinding(binding.at('spec'));
     const actions = binding
       .at('spec')
-      .need('validationActions', 'at least one validation action is required');
+      .requireField('validationActions', 'at least one validation action is required');
     const seenActions = new Set();
     for (const action of actions?.items() ?? []) {
       action.oneOf();
@@ -141,7 +141,7 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
 };
 
 function checkPolicyBinding(spec: Cursor<MutatingAdmissionPolicyBindingSpec>): void {
-  spec.need('policyName')?.checkFormat(dnsSubdomain);
+  spec.requireField('policyName')?.checkFormat(dnsSubdomain);
   spec.ifSet('paramRef')?.check(checkParamRef);
   spec.ifSet('matchResources')?.check(checkMatchResources);
 }
@@ -153,5 +153,5 @@ function checkParamRef(param: Cursor<ParamRef>): void {
   if (name && selector)
     for (const field of [name, selector]) field.forbidden('name and selector are mutually exclusive');
   if (!name && !selector) param.required('one of name or selector must be specified');
-  param.need('parameterNotFoundAction')?.oneOf(['Deny', 'Allow']);
+  param.requireField('parameterNotFoundAction')?.oneOf(['Deny', 'Allow']);
 }

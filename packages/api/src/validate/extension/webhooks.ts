@@ -15,21 +15,21 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
     const seenNames = new Set();
     for (const webhook of configuration.itemsAt('webhooks')) {
       checkWebhook(webhook);
-      webhook.need('admissionReviewVersions', 'must specify one of v1, v1beta1')?.check(checkReviewVersions);
+      webhook.requireField('admissionReviewVersions', 'must specify one of v1, v1beta1')?.check(checkReviewVersions);
       if (webhook.fields.name) webhook.at('name').unique(seenNames);
     }
   },
 };
 
 function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
-  const name = webhook.need('name');
+  const name = webhook.requireField('name');
   if (name?.checkFormat(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
   webhook.itemsAt('rules').forEach(checkRule);
   webhook.ifSet('failurePolicy')?.oneOf();
   webhook.ifSet('matchPolicy')?.oneOf();
   (
-    webhook.ifSet('sideEffects') ?? webhook.need('sideEffects', 'must specify one of None, NoneOnDryRun')
+    webhook.ifSet('sideEffects') ?? webhook.requireField('sideEffects', 'must specify one of None, NoneOnDryRun')
   )?.oneOf();
   webhook.ifSet('timeoutSeconds')?.between(1, 30, 'the timeout value must be between 1 and 30 seconds');
   checkSelector(webhook.at('namespaceSelector'));

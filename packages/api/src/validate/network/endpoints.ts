@@ -34,9 +34,9 @@ function checkSubset(subset: Cursor<EndpointSubset>): void {
   }
   const ports = subset.itemsAt('ports');
   for (const port of ports) {
-    (ports.length > 1 ? port.need('name') : port.ifSet('name'))?.checkFormat(dnsLabel);
+    (ports.length > 1 ? port.requireField('name') : port.ifSet('name'))?.checkFormat(dnsLabel);
     checkPort(port.at('port'));
-    port.need('protocol')?.oneOf(protocols);
+    port.requireField('protocol')?.oneOf(protocols);
     port.ifSet('appProtocol')?.checkFormat(qualifiedName);
   }
 }
@@ -45,7 +45,7 @@ export const sliceValidator: Validator<EndpointSlice> = {
   strictFinalizers: true,
   check(slice, old) {
     const [type, endpoints, ports] = [slice.at('addressType'), slice.at('endpoints'), slice.at('ports')];
-    slice.need('addressType')?.oneOf(['FQDN', 'IPv4', 'IPv6']);
+    slice.requireField('addressType')?.oneOf(['FQDN', 'IPv4', 'IPv6']);
     const isChanged = old === undefined || !deepEqual(endpoints.value, old.endpoints);
     if (isChanged && endpoints.maxItems(sliceEndpointsMax))
       for (const endpoint of endpoints.items()) checkEndpoint(endpoint, type.text);
@@ -61,7 +61,7 @@ export const sliceValidator: Validator<EndpointSlice> = {
 };
 
 function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
-  endpoint.need('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
+  endpoint.requireField('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
   for (const address of endpoint.itemsAt('addresses')) {
     if (type === 'FQDN') checkFqdn(address.withValue(address.text.replace(/\.$/, '')));
     else if (

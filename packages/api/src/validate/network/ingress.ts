@@ -34,7 +34,7 @@ export const ingressValidator: Validator<Ingress> = {
     for (const rule of spec.itemsAt('rules')) {
       rule.ifSet('host')?.checkFormat(notAnIp);
       rule.ifSet('host')?.checkFormat(hostFormat);
-      rule.ifSet('http')?.need('paths')?.items().forEach(checkRoute);
+      rule.ifSet('http')?.requireField('paths')?.items().forEach(checkRoute);
     }
     for (const tls of spec.itemsAt('tls')) {
       for (const host of tls.itemsAt('hosts')) host.checkFormat(hostFormat);
@@ -71,7 +71,7 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
   else if (resource) checkTypedReference(resource);
   else if (service === undefined) backend.invalid('resource or service backend is required', '');
   else {
-    service.need('name')?.checkFormat(serviceName(service));
+    service.requireField('name')?.checkFormat(serviceName(service));
     const [portName, portNumber] = [service.at('port').ifSet('name'), service.at('port').ifSet('number')];
     const port = portName ?? portNumber;
     if (portName && portNumber) backend.invalid('cannot set both port name & port number', '');
@@ -82,8 +82,8 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
 
 function checkTypedReference(reference: Cursor<TypedLocalObjectReference>): void {
   reference.ifSet('apiGroup')?.checkFormat(dnsSubdomain);
-  reference.need('kind')?.checkFormat(pathSegment);
-  reference.need('name')?.checkFormat(pathSegment);
+  reference.requireField('kind')?.checkFormat(pathSegment);
+  reference.requireField('name')?.checkFormat(pathSegment);
 }
 
 export const ingressClassValidator: Validator<IngressClass> = {
@@ -100,6 +100,6 @@ export const ingressClassValidator: Validator<IngressClass> = {
     const scopeDetail = `\`parameters.scope\` is set to '${scope.text}'`;
     if (!scope.oneOf()) return;
     if (scope.text === 'Cluster') namespace?.forbidden(scopeDetail);
-    else (namespace ?? parameters.need('namespace', scopeDetail))?.checkFormat(dnsLabel);
+    else (namespace ?? parameters.requireField('namespace', scopeDetail))?.checkFormat(dnsLabel);
   },
 };

@@ -46,13 +46,13 @@ function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
 }
 
 function checkIpBlock(block: Cursor<IPBlock>): void {
-  block.need('cidr')?.check(checkCidr);
-  const outer = parseCidr(standardCidr(block.at('cidr').text));
-  if (outer === undefined) return;
+  block.requireField('cidr')?.check(checkCidr);
+  const blockCidr = parseCidr(standardCidr(block.at('cidr').text));
+  if (blockCidr === undefined) return;
   for (const except of block.itemsAt('except')) {
     checkCidr(except);
     const exceptCidr = parseCidr(standardCidr(except.text));
-    if (exceptCidr !== undefined && !(containsCidr(outer, exceptCidr) && exceptCidr.prefix > outer.prefix))
+    if (exceptCidr !== undefined && !(containsCidr(blockCidr, exceptCidr) && exceptCidr.prefix > blockCidr.prefix))
       except.invalid('must be a strict subset of `cidr`');
   }
 }

@@ -7,10 +7,10 @@ export const ipAddressValidator: Validator<IPAddress> = {
   nameFormat: strictIp,
   strictFinalizers: true,
   check(address, old) {
-    const parent = address.at('spec').need('parentRef');
+    const parent = address.at('spec').requireField('parentRef');
     parent?.ifSet('group')?.checkFormat(dnsSubdomain);
-    parent?.need('resource')?.checkFormat(pathSegment);
-    parent?.need('name')?.checkFormat(pathSegment);
+    parent?.requireField('resource')?.checkFormat(pathSegment);
+    parent?.requireField('name')?.checkFormat(pathSegment);
     parent?.ifSet('namespace')?.checkFormat(pathSegment);
     if (old !== undefined) address.at('spec').at('parentRef').immutable(old.spec?.parentRef);
   },
@@ -21,7 +21,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
   check(serviceCidr, old) {
     const spec = serviceCidr.at('spec');
     const [cidrs, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
-    spec.need('cidrs', 'at least one CIDR required');
+    spec.requireField('cidrs', 'at least one CIDR required');
     if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.printedValue);
     else {
       for (const cidr of cidrs.items()) cidr.checkFormat(strictCidr);

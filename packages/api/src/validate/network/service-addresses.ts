@@ -44,12 +44,12 @@ export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   spec.ifSet('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
   const isHeadless = addresses[0] === 'None';
   if (isHeadless && addresses.length > 1) clusterIps.invalid("'None' must be the first and only value");
-  const malformed = clusterIps
+  const malformedIps = clusterIps
     .items()
     .slice(isHeadless ? 1 : 0)
     .filter((address) => !checkIp(address));
   if (addresses.length > 2) clusterIps.invalid('may only hold up to 2 values');
-  if (malformed.length > 0 || isHeadless) return;
+  if (malformedIps.length > 0 || isHeadless) return;
   if (addresses.length > 1 && new Set(addresses.map(ipFamilyOf)).size < 2)
     clusterIps.invalid('may specify no more than one IP for each IP family');
   for (const [at, address] of clusterIps.items().entries()) {

@@ -9,7 +9,7 @@ import { checkFamilies, checkFamilyChanges, clusterIpsOf } from './service-addre
 export const topologyHintsKey = 'service.kubernetes.io/topology-aware-hints';
 export const topologyModeKey = 'service.kubernetes.io/topology-mode';
 const sourceRangesKey = 'service.beta.kubernetes.io/load-balancer-source-ranges';
-const onlyBalancerText = "may only be used when `type` is 'LoadBalancer'";
+const loadBalancerOnlyText = "may only be used when `type` is 'LoadBalancer'";
 const trafficPolicies = ['Cluster', 'Local'];
 
 const hasHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec) =>
@@ -78,9 +78,9 @@ function checkTypeSpecificFields(spec: Cursor<ServiceSpec>): void {
     // A trailing dot is allowed: it marks a fully qualified name.
     spec
       .withValue({ externalName: externalName.replace(/\.$/, '') })
-      .need('externalName')
+      .requireField('externalName')
       ?.checkFormat(dnsSubdomain);
-  } else if (addresses.join() !== 'None') spec.need('ports');
+  } else if (addresses.join() !== 'None') spec.requireField('ports');
   else if (type === 'NodePort' || type === 'LoadBalancer')
     spec.reportedAt('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
 }
@@ -88,11 +88,11 @@ function checkTypeSpecificFields(spec: Cursor<ServiceSpec>): void {
 function checkServicePorts(ports: Cursor<ServicePort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
-    const name = ports.length > 1 ? port.need('name') : port.ifSet('name');
+    const name = ports.length > 1 ? port.requireField('name') : port.ifSet('name');
     name?.checkFormat(dnsLabel);
     name?.unique(seenNames);
     checkPort(port.at('port'));
-    port.need('protocol')?.oneOf(protocols);
+    port.requireField('protocol')?.oneOf(protocols);
     checkPort(port.at('targetPort'));
     port.ifSet('appProtocol')?.checkFormat(qualifiedName);
   }
@@ -100,11 +100,11 @@ function checkServicePorts(ports: Cursor<ServicePort[]>): void {
 
 function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
   const ports = spec.itemsAt('ports');
-  const [nodePorts, seenPorts] = [new Set(), new Set()];
+  const [seenNodePorts, seenPorts] = [new Set(), new Set()];
   if (spec.fields.type === 'ClusterIP')
     for (const port of ports) port.ifSet('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
   for (const port of ports)
-    port.ifSet('nodePort')?.unique(nodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
+    port.ifSet('nodePort')?.unique(seenNodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
   for (const item of ports) {
     const { port, protocol } = item.fields;
     item.withValue({ port, protocol }).unique(seenPorts, `${port}/${protocol}`);
@@ -112,18 +112,18 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
 }
 
 function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
-  const isBalancer = spec.fields.type === 'LoadBalancer';
+  const isLoadBalancer = spec.fields.type === 'LoadBalancer';
   const ranges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
   const annotation = annotations.ifSet(sourceRangesKey);
-  if (!isBalancer) (ranges ?? annotation)?.forbidden(onlyBalancerText);
+  if (!isLoadBalancer) (ranges ?? annotation)?.forbidden(loadBalancerOnlyText);
   const annotationRanges = annotation?.text.trim()
     ? annotation.text.split(',').map((text) => annotation.withValue(text))
     : [];
   for (const range of ranges?.items() ?? annotationRanges) range.withValue(range.text.trim()).check(checkCidr);
-  if (isBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(qualifiedName);
+  if (isLoadBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(qualifiedName);
   else {
-    spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(onlyBalancerText);
-    spec.ifSet('loadBalancerClass')?.forbidden(onlyBalancerText);
+    spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(loadBalancerOnlyText);
+    spec.ifSet('loadBalancerClass')?.forbidden(loadBalancerOnlyText);
   }
 }
 

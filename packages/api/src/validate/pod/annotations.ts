@@ -54,14 +54,14 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
 /** A deprecated annotation must agree with the field that replaces it. */
 export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: Cursor<PodSpec>): void {
   if (annotations === undefined) return;
-  const checkProfileMatches = (module: 'seccomp' | 'apparmor', key: string, profile: Cursor<AppArmorProfile>) => {
+  const checkProfileMatches = (profileKind: 'seccomp' | 'apparmor', key: string, profile: Cursor<AppArmorProfile>) => {
     const text = getField(annotations, key);
     if (text === undefined || profile.value === undefined) return;
     const annotationProfile = seccompProfileOf(text);
     if (annotationProfile?.type !== profile.value.type)
-      profile.at('type').forbidden(`${module} type in annotation and field must match`);
+      profile.at('type').forbidden(`${profileKind} type in annotation and field must match`);
     else if (annotationProfile.localhostProfile !== profile.value.localhostProfile)
-      profile.at('localhostProfile').forbidden(`${module} profile in annotation and field must match`);
+      profile.at('localhostProfile').forbidden(`${profileKind} profile in annotation and field must match`);
   };
   const podContext = spec.at('securityContext');
   checkProfileMatches('seccomp', podSeccompKey, podContext.at('seccompProfile'));

@@ -13,7 +13,7 @@ import { deepEqual, canonicalKey, getField } from '../../json/json.js';
 import type { Cursor } from '../cursor.js';
 import { requiredTerms } from './scheduling.js';
 
-const mutableText =
+const mutableFieldsText =
   '`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,' +
   '`spec.tolerations` (only additions to existing tolerations),' +
   '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)';
@@ -60,13 +60,13 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
   const difference = goDifference(old.printedValue, spec.withValue(withoutAllowedChanges).printedValue);
   // The diff is empty if the specs differ only in fields that an earlier kubelab release stored.
   if (difference !== '')
-    spec.forbidden(`pod updates may not change fields other than ${mutableText}\n${difference}`);
+    spec.forbidden(`pod updates may not change fields other than ${mutableFieldsText}\n${difference}`);
 }
 
 function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
-  const identity = (toleration: Toleration) => canonicalKey({ ...toleration, tolerationSeconds: undefined });
-  const newIdentities = new Set(tolerations.value?.map(identity));
-  if (!old.every((toleration) => newIdentities.has(identity(toleration))))
+  const identityOf = (toleration: Toleration) => canonicalKey({ ...toleration, tolerationSeconds: undefined });
+  const newIdentities = new Set(tolerations.value?.map(identityOf));
+  if (!old.every((toleration) => newIdentities.has(identityOf(toleration))))
     tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
 }
 
@@ -91,13 +91,13 @@ function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>)
     return;
   }
   for (const [at, term] of terms.items().entries()) {
-    const keeps = (list: keyof NodeSelectorTerm) =>
+    const keepsOldRequirements = (list: keyof NodeSelectorTerm) =>
       (oldTerms[at]?.[list] ?? []).every((requirement, index) =>
         deepEqual(requirement, term.fields[list]?.[index]),
       );
     const isNarrower = deepEqual(oldTerms[at], {})
       ? deepEqual(term.value, {})
-      : keeps('matchExpressions') && keeps('matchFields');
+      : keepsOldRequirements('matchExpressions') && keepsOldRequirements('matchFields');
     if (!isNarrower) term.invalid('only additions are allowed (no mutations or deletions)');
   }
 }
@@ -128,27 +128,27 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
     spec.itemsAt(list).map((container, at) => ({
       resources: container.at('resources'),
       oldResources: old.spec?.[list]?.[at]?.resources ?? {},
-      keepsPolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
+      hasSameResizePolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
       isImmutable: !canResizeInitContainers && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
       list,
     })),
   );
   const podLevel = { resources: spec.at('resources'), oldResources: old.spec?.resources ?? {} };
-  pairs.push({ ...podLevel, keepsPolicy: true, isImmutable: false, list: 'containers' });
+  pairs.push({ ...podLevel, hasSameResizePolicy: true, isImmutable: false, list: 'containers' });
   for (const { resources, oldResources } of pairs.filter(({ isImmutable }) => !isImmutable))
     for (const name of ['requests', 'limits'] as const)
       if (Object.keys(oldResources[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
         resources.at(name).forbidden(`resource ${name} cannot be removed`);
   const resizable = { cpu: undefined, memory: undefined };
-  const nonResizable = ({ limits, requests, claims }: ResourceRequirements) => [
+  const nonResizableParts = ({ limits, requests, claims }: ResourceRequirements) => [
     { ...limits, ...resizable },
     { ...requests, ...resizable },
     claims,
   ];
-  for (const { resources, oldResources, isImmutable, keepsPolicy, list } of pairs) {
+  for (const { resources, oldResources, isImmutable, hasSameResizePolicy, list } of pairs) {
     if (isImmutable && !deepEqual(resources.fields, oldResources))
       spec.forbidden('resources for non-sidecar init containers are immutable');
-    else if (!keepsPolicy || !deepEqual(nonResizable(resources.fields), nonResizable(oldResources)))
+    else if (!hasSameResizePolicy || !deepEqual(nonResizableParts(resources.fields), nonResizableParts(oldResources)))
       spec.forbidden(
         `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
       );

@@ -44,7 +44,7 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
   const { terminationGracePeriodSeconds: graceSeconds, resourceClaims } = spec.fields;
   const pod = { spec: spec.fields, volumes, claims: new Set(resourceClaims?.map(({ name }) => name)) };
   const seenNames = new Set<string>();
-  const containers = spec.need('containers')?.items() ?? [];
+  const containers = spec.requireField('containers')?.items() ?? [];
   for (const container of containers) {
     checkContainer(container, pod);
     container.at('name').unique(seenNames);
@@ -92,14 +92,14 @@ export const trimmedImage: Format = (image) =>
   image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
 
 function checkContainer(container: Cursor<Container>, pod: PodContext): void {
-  container.need('name')?.checkFormat(dnsLabel);
-  container.need('image');
-  container.need('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
+  container.requireField('name')?.checkFormat(dnsLabel);
+  container.requireField('image');
+  container.requireField('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
   container.ifSet('ports')?.check(checkContainerPorts);
   checkEnvironment(container);
   checkMounts(container, pod.volumes);
   checkBlockDevices(container, pod.volumes);
-  container.need('imagePullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']);
+  container.requireField('imagePullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']);
   const resources = container.at('resources');
   checkRequirements(resources);
   resources.ifSet('claims')?.check((claims) => checkUsedClaims(claims, pod.claims));
@@ -117,7 +117,7 @@ function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
     if (containerPort.number === 0) containerPort.required();
     else checkPort(containerPort);
     port.ifSet('hostPort')?.check(checkPort);
-    port.need('protocol')?.oneOf(protocols);
+    port.requireField('protocol')?.oneOf(protocols);
   }
 }
 
@@ -146,9 +146,9 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
       claim.withValue(request === undefined ? name : `${name}/${request}`).unique(uses);
     }
     if (podClaims.has(name)) continue;
-    const listed =
+    const claimList =
       podClaims.size > listedClaimsMax ? '' : `: ${[...podClaims].sort().join(', ').slice(0, 1_000)}`;
-    const suffix = podClaims.size === 0 ? ' which is empty' : listed;
+    const suffix = podClaims.size === 0 ? ' which is empty' : claimList;
     claim.withValue(name).notFound(`must be one of the names in pod.spec.resourceClaims${suffix}`);
   }
 }
@@ -173,10 +173,10 @@ function checkRestartRules(container: Cursor<Container>): void {
   container.ifSet('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
   const rules = container.ifSet('restartPolicyRules');
   if (rules === undefined) return;
-  container.need('restartPolicy', 'must specify restartPolicy when restart rules are used');
+  container.requireField('restartPolicy', 'must specify restartPolicy when restart rules are used');
   const mayRestartAll = hasFeature(container, 'RestartAllContainersOnContainerExits');
   for (const rule of rules.items()) {
     rule.at('action').oneOf(mayRestartAll ? ['Restart', 'RestartAllContainers'] : ['Restart']);
-    rule.need('exitCodes', 'must be specified')?.at('operator').oneOf(['In', 'NotIn']);
+    rule.requireField('exitCodes', 'must be specified')?.at('operator').oneOf(['In', 'NotIn']);
   }
 }

@@ -63,7 +63,7 @@ const variableName: Format = (name) =>
 
 export function checkEnvironment(container: Cursor<Container>): void {
   for (const variable of container.itemsAt('env')) {
-    variable.need('name')?.checkFormat(variableName);
+    variable.requireField('name')?.checkFormat(variableName);
     if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
   }
   for (const source of container.itemsAt('envFrom')) {
@@ -71,7 +71,7 @@ export function checkEnvironment(container: Cursor<Container>): void {
     const references = [source.ifSet('configMapRef'), source.ifSet('secretRef')].filter(
       (reference) => reference !== undefined,
     );
-    for (const reference of references) reference.need('name')?.checkFormat(asPrefix(dnsSubdomain));
+    for (const reference of references) reference.requireField('name')?.checkFormat(asPrefix(dnsSubdomain));
     if (references.length === 0)
       container.at('envFrom').invalid('must specify one of: `configMapRef` or `secretRef`', '');
     if (references.length > 1) container.at('envFrom').invalid(severalText, '');
@@ -84,7 +84,7 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
   source.ifSet('resourceFieldRef')?.check(checkResourceReference);
   for (const reference of [source.ifSet('configMapKeyRef'), source.ifSet('secretKeyRef')]) {
     reference?.at('name').checkFormat(dnsSubdomain);
-    reference?.need('key')?.checkFormat(configKey);
+    reference?.requireField('key')?.checkFormat(configKey);
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
   const lastChoices = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
@@ -96,9 +96,9 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
 }
 
 function checkFileReference(reference: Cursor<FileKeySelector>): void {
-  reference.need('key')?.checkFormat(variableName);
-  reference.need('volumeName')?.checkFormat(dnsLabel);
-  reference.need('path')?.checkFormat(withoutBacksteps);
+  reference.requireField('key')?.checkFormat(variableName);
+  reference.requireField('volumeName')?.checkFormat(dnsLabel);
+  reference.requireField('path')?.checkFormat(withoutBacksteps);
 }
 
 /** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */
@@ -116,17 +116,17 @@ export function checkFieldReference(
   reference: Cursor<ObjectFieldSelector>,
   use: keyof typeof downwardApiPaths,
 ): void {
-  const path = reference.need('fieldPath');
+  const path = reference.requireField('fieldPath');
   if (path === undefined) return;
   const { apiVersion = 'v1' } = reference.fields;
   const reportConversionError = (detail: string) => path.invalid(`error converting fieldPath: ${detail}`);
-  const [, map, key] = /^([^[]+)\['(.*)'\]$/s.exec(path.text) ?? [];
+  const [, mapPath, key] = /^([^[]+)\['(.*)'\]$/s.exec(path.text) ?? [];
   // `spec.host` is a legacy alias of `spec.nodeName`.
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
   if (apiVersion !== 'v1') reportConversionError(`unsupported pod version: ${apiVersion}`);
-  else if (map === 'metadata.labels') reference.withValue(key).checkFormat(qualifiedName);
-  else if (map === 'metadata.annotations') reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
-  else if (map !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
+  else if (mapPath === 'metadata.labels') reference.withValue(key).checkFormat(qualifiedName);
+  else if (mapPath === 'metadata.annotations') reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
+  else if (mapPath !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
   else if (knownPaths.has(name)) path.withValue(name).oneOf(downwardApiPaths[use]);
   else reportConversionError(`field label not supported: ${name}`);
 }
@@ -134,14 +134,14 @@ export function checkFieldReference(
 export function checkResourceReference(reference: Cursor<ResourceFieldSelector>): void {
   const { resource = '', divisor = '0' } = reference.fields;
   const isHugePages = /^(limits|requests)\.hugepages-/.test(resource);
-  if ((!isHugePages && !reference.need('resource')?.oneOf(readableResources)) || divisor === '0') return;
+  if ((!isHugePages && !reference.requireField('resource')?.oneOf(readableResources)) || divisor === '0') return;
   const name = isHugePages
     ? 'hugepages'
     : resource.replace(/^\w+\./, '').replace('ephemeral-', 'local ephemeral ');
   const allowedDivisors = name === 'cpu' ? ['1m', '1'] : byteDivisors;
   if (allowedDivisors.includes(divisor)) return;
-  const listed = allowedDivisors.join(name === 'cpu' ? ' and ' : ', ');
+  const divisorList = allowedDivisors.join(name === 'cpu' ? ' and ' : ', ');
   reference
     .at('divisor')
-    .invalid(`only divisor's values ${listed} are supported with the ${name} resource`, resource);
+    .invalid(`only divisor's values ${divisorList} are supported with the ${name} resource`, resource);
 }

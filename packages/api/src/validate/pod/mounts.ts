@@ -46,8 +46,8 @@ function checkRecursiveReadOnly(mount: Cursor<VolumeMount>): void {
 export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes): void {
   const { volumeMounts = [], volumeDevices } = container.fields;
   if (volumeDevices === undefined) return;
-  const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
-  const mountPaths = new Set(mounts.values());
+  const mountPathByName = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
+  const mountPaths = new Set(mountPathByName.values());
   const [seenNames, seenPaths] = [new Set<string>(), new Set<string>()];
   for (const device of container.itemsAt('volumeDevices')) {
     const [name, path] = [device.at('name'), device.at('devicePath')];
@@ -60,7 +60,7 @@ export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes
     if (path.text === '') path.required();
     if (repeats(seenPaths, path.text)) path.invalid('must be unique');
     if (withoutBacksteps(path.text).length > 0) path.invalid("can not contain backsteps ('..')");
-    if (mounts.has(name.text)) name.invalid('must not already exist in volumeMounts');
+    if (mountPathByName.has(name.text)) name.invalid('must not already exist in volumeMounts');
     if (mountPaths.has(path.text)) path.invalid('must not already exist as a path in volumeMounts');
   }
 }

@@ -75,7 +75,7 @@ function unsupportedReason(
 function checkActualPodSpec(pod: Cursor<Pod>): void {
   const spec = pod.at('spec');
   checkPodSpec(spec, pod.fields.metadata?.name);
-  for (const volume of spec.itemsAt('volumes')) volume.ifSet('image')?.need('reference');
+  for (const volume of spec.itemsAt('volumes')) volume.ifSet('image')?.requireField('reference');
   if (!spec.fields.serviceAccountName)
     for (const volume of spec.itemsAt('volumes'))
       for (const source of volume.at('projected').itemsAt('sources'))

@@ -39,7 +39,7 @@ export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): 
 function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
   const [type, ...extraTypes] = handlerTypes.filter((name) => handler.fields[name] !== undefined);
   if (type === undefined) handler.required('must specify a handler type');
-  else if (type === 'exec') handler.at(type).need('command');
+  else if (type === 'exec') handler.at(type).requireField('command');
   else if (type === 'httpGet') checkHttpGet(handler.at(type));
   else if (type === 'sleep') {
     const sleep = handler.at(type);
@@ -50,7 +50,7 @@ function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
 }
 
 function checkHttpGet(action: Cursor<HTTPGetAction>): void {
-  action.need('path');
+  action.requireField('path');
   checkPort(action.at('port'));
   action.at('scheme').oneOf(['HTTP', 'HTTPS']);
   for (const { name } of action.fields.httpHeaders ?? [])

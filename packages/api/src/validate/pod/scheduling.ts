@@ -35,7 +35,7 @@ function checkPodAffinityTerm(term: Cursor<PodAffinityTerm>): void {
   checkSelector(term.at('namespaceSelector'));
   for (const name of term.itemsAt('namespaces')) name.reportedAt(term, '.namespace').checkFormat(dnsLabel);
   checkLabelKeys(term);
-  term.need('topologyKey', 'can not be empty');
+  term.requireField('topologyKey', 'can not be empty');
   term.at('topologyKey').checkFormat(qualifiedName);
 }
 
@@ -56,22 +56,22 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
       term
         .reportedAt(term, `[${positions.get(key)}]`)
         .invalid('exists in both matchLabelKeys and labelSelector', key);
-  const mismatched = new Set(mismatchLabelKeys);
+  const mismatchKeys = new Set(mismatchLabelKeys);
   for (const key of term.itemsAt('matchLabelKeys'))
-    if (mismatched.has(key.text)) key.invalid('exists in both matchLabelKeys and mismatchLabelKeys');
+    if (mismatchKeys.has(key.text)) key.invalid('exists in both matchLabelKeys and mismatchLabelKeys');
 }
 
 export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): void {
   const pairOf = ({ fields }: Cursor<TopologySpreadConstraint>) =>
     `{${fields.topologyKey}, ${fields.whenUnsatisfiable}}`;
   const constraints = list.items();
-  const lastOfPair = new Map(constraints.map((constraint) => [pairOf(constraint), constraint]));
+  const lastByKey = new Map(constraints.map((constraint) => [pairOf(constraint), constraint]));
   for (const constraint of constraints) {
     const [action, minDomains] = [constraint.at('whenUnsatisfiable'), constraint.ifSet('minDomains')];
     constraint.at('maxSkew').atLeast(1, 'must be greater than zero');
-    constraint.need('topologyKey', 'can not be empty');
+    constraint.requireField('topologyKey', 'can not be empty');
     action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
-    if (lastOfPair.get(pairOf(constraint)) !== constraint)
+    if (lastByKey.get(pairOf(constraint)) !== constraint)
       constraint.reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}').duplicate(pairOf(constraint));
     minDomains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')

@@ -11,7 +11,7 @@ import { checkWindowsOptions } from './windows.js';
 
 const sysctlForm = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
 const sysctlRegex = new RegExp(sysctlForm);
-const ipcSysctls = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
+const ipcSysctlRegex = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
 /** Checks a user or group ID. */
@@ -39,32 +39,32 @@ export function checkPodSecurity(spec: Cursor<PodSpec>): void {
 function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
   const seenNames = new Set();
   for (const sysctl of sysctls.items()) {
-    const name = sysctl.need('name');
+    const name = sysctl.requireField('name');
     if (name === undefined) continue;
     if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.unique(seenNames);
     else name.invalid(`must have at most 253 characters and match regex ${sysctlForm}`);
     if (hostNetwork && /^net[./]/.test(name.text))
       name.invalid("may not be specified when 'hostNetwork' is true");
-    if (hostIPC && ipcSysctls.test(name.text)) name.invalid("may not be specified when 'hostIPC' is true");
+    if (hostIPC && ipcSysctlRegex.test(name.text)) name.invalid("may not be specified when 'hostIPC' is true");
   }
 }
 
 function checkSeccomp(profile: Cursor<SeccompProfile>): void {
-  profile.need('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
+  profile.requireField('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
   const path = profile.ifSet('localhostProfile');
   if (profile.fields.type !== 'Localhost')
     path?.invalid('can only be set when seccomp type is Localhost', profile.printedValue);
-  else if (path === undefined) profile.need('localhostProfile', 'must be set when seccomp type is Localhost');
+  else if (path === undefined) profile.requireField('localhostProfile', 'must be set when seccomp type is Localhost');
   else path.checkFormat(descendingPath);
 }
 
 function checkAppArmor(profile: Cursor<AppArmorProfile>): void {
-  if (!profile.need('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes)) return;
+  if (!profile.requireField('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes)) return;
   if (profile.fields.type !== 'Localhost') {
     profile.ifSet('localhostProfile')?.invalid('can only be set when AppArmor type is Localhost');
     return;
   }
-  const name = profile.need('localhostProfile', 'must be set when AppArmor type is Localhost');
+  const name = profile.requireField('localhostProfile', 'must be set when AppArmor type is Localhost');
   if (name?.text !== name?.text.trim()) name?.invalid('must not be padded with whitespace');
   name?.maxBytes(4095);
 }

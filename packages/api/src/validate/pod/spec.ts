@@ -39,8 +39,8 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   checkContainers(spec, volumes);
   if (spec.fields.resources !== undefined) checkPodResources(spec);
   if (spec.fields.hostNetwork) checkHostNetwork(spec);
-  spec.need('restartPolicy')?.oneOf(['Always', 'OnFailure', 'Never']);
-  spec.need('dnsPolicy')?.oneOf(['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']);
+  spec.requireField('restartPolicy')?.oneOf(['Always', 'OnFailure', 'Never']);
+  spec.requireField('dnsPolicy')?.oneOf(['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']);
   spec.ifSet('nodeSelector')?.check(checkLabels);
   checkPodSecurity(spec);
   spec.ifSet('affinity')?.check(checkAffinity);
@@ -64,7 +64,7 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   }
   spec.ifSet('priorityClassName')?.checkFormat(dnsSubdomain);
   spec.ifSet('runtimeClassName')?.checkFormat(dnsSubdomain);
-  if (spec.fields.preemptionPolicy !== undefined) spec.need('preemptionPolicy')?.oneOf(preemptionPolicies);
+  if (spec.fields.preemptionPolicy !== undefined) spec.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
   spec.ifSet('overhead')?.check(checkOverhead);
   if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
 }
@@ -72,7 +72,7 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
 function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
   const seenNames = new Set();
   for (const claim of claims.items()) {
-    if (claim.need('name')?.unique(seenNames)) claim.at('name').checkFormat(dnsLabel);
+    if (claim.requireField('name')?.unique(seenNames)) claim.at('name').checkFormat(dnsLabel);
     const [claimName, template] = [
       claim.ifSet('resourceClaimName'),
       claim.ifSet('resourceClaimTemplateName'),
@@ -130,8 +130,8 @@ function checkHostNetwork(spec: Cursor<PodSpec>): void {
 function checkDns(spec: Cursor<PodSpec>): void {
   if (spec.fields.dnsPolicy === 'None') {
     const servers = spec
-      .need('dnsConfig', 'must provide `dnsConfig` when `dnsPolicy` is None')
-      ?.need('nameservers', 'must provide at least one DNS nameserver when `dnsPolicy` is None');
+      .requireField('dnsConfig', 'must provide `dnsConfig` when `dnsPolicy` is None')
+      ?.requireField('nameservers', 'must provide at least one DNS nameserver when `dnsPolicy` is None');
     if (servers === undefined) return;
   }
   const config = spec.ifSet('dnsConfig');

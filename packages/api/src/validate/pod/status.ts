@@ -71,13 +71,13 @@ function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: 
 
 function checkPodAddresses(list: Cursor<PodIP[]>): void {
   const addresses = list.items().map((item) => item.at('ip').reportedAt(item));
-  const malformed = addresses.map(checkIp).indexOf(false);
+  const malformedIndex = addresses.map(checkIp).indexOf(false);
   if (addresses.length < 2) return;
-  if (malformed >= 0)
+  if (malformedIndex >= 0)
     list.errors.push(
       fieldErrors.internal(
         list.path,
-        `failed to check for dual stack with error:invalid IP[${malformed}]: ${addresses[malformed]?.text}`,
+        `failed to check for dual stack with error:invalid IP[${malformedIndex}]: ${addresses[malformedIndex]?.text}`,
       ),
     );
   if (!isDualStack(addresses.map(({ text }) => text)))

@@ -38,13 +38,13 @@ const sourceChecks: SourceChecks<Volume> = {
   },
   hostPath: sharedSources.hostPath,
   gitRepo: (source) => {
-    source.need('repository');
+    source.requireField('repository');
     source.at('directory').checkFormat(descendingPath);
   },
   gcePersistentDisk: sharedSources.gcePersistentDisk,
   awsElasticBlockStore: sharedSources.awsElasticBlockStore,
   secret: (source) => {
-    source.need('secretName');
+    source.requireField('secretName');
     checkKeyItems(source);
   },
   nfs: sharedSources.nfs,
@@ -54,8 +54,8 @@ const sourceChecks: SourceChecks<Volume> = {
   persistentVolumeClaim: requireFields('claimName'),
   rbd: requireFields('monitors', 'image'),
   cinder: (source) => {
-    source.need('volumeID');
-    source.ifSet('secretRef')?.need('name');
+    source.requireField('volumeID');
+    source.ifSet('secretRef')?.requireField('name');
   },
   cephfs: requireFields('monitors'),
   quobyte: sharedSources.quobyte,
@@ -66,7 +66,7 @@ const sourceChecks: SourceChecks<Volume> = {
   fc: sharedSources.fc,
   flexVolume: sharedSources.flexVolume,
   configMap: (source) => {
-    source.need('name');
+    source.requireField('name');
     checkKeyItems(source);
   },
   azureFile: requireFields('secretName', 'shareName'),
@@ -79,9 +79,9 @@ const sourceChecks: SourceChecks<Volume> = {
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   csi: (source) => {
     checkDriverName(source.at('driver'));
-    source.ifSet('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').checkFormat(dnsSubdomain);
+    source.ifSet('nodePublishSecretRef')?.requireField('name')?.reportedAt(source, '.name').checkFormat(dnsSubdomain);
   },
-  ephemeral: (source) => source.need('volumeClaimTemplate')?.check(checkClaimTemplate),
+  ephemeral: (source) => source.requireField('volumeClaimTemplate')?.check(checkClaimTemplate),
   image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
 };
 const checkSource = sourceUnion(sourceChecks);
@@ -103,7 +103,7 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
       if (podName && name.text && volume.fields.ephemeral)
         for (const detail of dnsSubdomain(ephemeralPvcName(name.text)))
           name.invalid(`PVC name "${ephemeralPvcName(name.text)}": ${detail}`);
-      volume.need('name')?.checkFormat(dnsLabel);
+      volume.requireField('name')?.checkFormat(dnsLabel);
       if (valid.has(name.text)) name.duplicate();
     });
     if (isValid && volume.value !== undefined) valid.set(name.text, volume.value);
@@ -129,7 +129,7 @@ function checkKeyItems(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' 
 }
 
 function checkKeyFile(file: Cursor<KeyToPath>): void {
-  file.need('key');
+  file.requireField('key');
   checkFilePath(file.at('path'));
   file.ifSet('mode')?.check(checkMode);
 }
@@ -142,7 +142,7 @@ function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
     if (resource !== undefined)
       file.invalid('fieldRef and resourceFieldRef can not be specified simultaneously', 'resource');
   } else if (resource === undefined) file.required('one of fieldRef and resourceFieldRef is required');
-  else if (resource.need('containerName')) checkResourceReference(resource);
+  else if (resource.requireField('containerName')) checkResourceReference(resource);
   file.ifSet('mode')?.check(checkMode);
 }
 
@@ -156,7 +156,7 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   };
   for (const source of projected.itemsAt('sources')) {
     for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {
-      keySource?.need('name');
+      keySource?.requireField('name');
       for (const file of keySource?.itemsAt('items') ?? []) {
         checkKeyFile(file);
         checkUniquePath(file.fields, keySource?.fields.name ?? '');

@@ -7,7 +7,7 @@ import type {
 import type { Cursor } from '../cursor.js';
 import { dnsSubdomain, type Format } from '../formats.js';
 
-const netBiosDomain = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
+const netBiosPattern = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
 const dnsDomainPattern = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
 
 const windowsUser: Format = (name) => {
@@ -18,7 +18,7 @@ const windowsUser: Format = (name) => {
   const rules = [
     [(domain ?? '').length >= 256, 'Domain length must be under 256 characters'],
     [
-      domain !== undefined && !netBiosDomain.test(domain) && !dnsDomainPattern.test(domain),
+      domain !== undefined && !netBiosPattern.test(domain) && !dnsDomainPattern.test(domain),
       "Domain doesn't match the NetBios nor the DNS format",
     ],
     [user === '', 'User cannot be empty'],
@@ -26,7 +26,7 @@ const windowsUser: Format = (name) => {
     [/^[. ]+$/.test(user), 'User cannot contain only periods or spaces'],
     [/["/:;|=,+*?<>@[\]]/.test(user), 'User cannot contain the following characters: "/\\:;|=,+*?<>@[]'],
   ] as const;
-  return rules.filter(([isBroken]) => isBroken).map(([, text]) => `runAsUserName's ${text}`);
+  return rules.filter(([isViolated]) => isViolated).map(([, text]) => `runAsUserName's ${text}`);
 };
 
 export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOptions>): void {
@@ -77,7 +77,7 @@ const linuxFields = [
 export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
   const [os, podContext] = [spec.at('os'), spec.at('securityContext')];
   const containerContexts = containers.map((container) => container.at('securityContext'));
-  os.need('name')?.reportedAt(os).oneOf(['linux', 'windows']);
+  os.requireField('name')?.reportedAt(os).oneOf(['linux', 'windows']);
   if (os.fields.name === 'linux')
     for (const options of [
       podContext.ifSet('windowsOptions'),

@@ -63,10 +63,10 @@ export function checkAccessModes(list: Cursor<string[]>): void {
 
 export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
   const { storageClassName, volumeAttributesClassName, dataSource, dataSourceRef } = spec.fields;
-  spec.need('accessModes', 'at least 1 access mode is required');
+  spec.requireField('accessModes', 'at least 1 access mode is required');
   checkSelector(spec.at('selector'));
   checkAccessModes(spec.at('accessModes'));
-  spec.at('resources').at('requests').reportedAt(spec, '.resources').need('storage')?.checkFormat(positiveAmount);
+  spec.at('resources').at('requests').reportedAt(spec, '.resources').requireField('storage')?.checkFormat(positiveAmount);
   if (storageClassName) spec.at('storageClassName').checkFormat(dnsSubdomain);
   spec.ifSet('volumeMode')?.oneOf();
   spec.ifSet('dataSource')?.check(checkDataSource);
@@ -81,8 +81,8 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
 
 function checkDataSource(source: Cursor<TypedObjectReference>): void {
   const { apiGroup, kind = '', namespace } = source.fields;
-  source.need('name');
-  source.need('kind');
+  source.requireField('name');
+  source.requireField('kind');
   if (apiGroup) source.at('apiGroup').checkFormat(dnsSubdomain);
   else if (kind !== 'PersistentVolumeClaim')
     source.invalid("must be 'PersistentVolumeClaim' when referencing the default apiGroup", kind);

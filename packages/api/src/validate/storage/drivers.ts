@@ -27,7 +27,7 @@ const parametersMax = 512;
 export const storageClassValidator: Validator<StorageClass> = {
   strictFinalizers: true,
   check(storageClass, old) {
-    storageClass.need('provisioner')?.check(checkProvisioner);
+    storageClass.requireField('provisioner')?.check(checkProvisioner);
     checkParameters(storageClass.at('parameters'));
     if (storageClass.fields.reclaimPolicy) storageClass.at('reclaimPolicy').oneOf();
     storageClass.at('volumeBindingMode').oneOf();
@@ -41,8 +41,8 @@ export const storageClassValidator: Validator<StorageClass> = {
 export const attributesClassValidator: Validator<VolumeAttributesClass> = {
   strictFinalizers: true,
   check(attributesClass, old) {
-    attributesClass.need('driverName')?.check(checkProvisioner);
-    attributesClass.need('parameters', 'must contain at least one key/value pair')?.check(checkParameters);
+    attributesClass.requireField('driverName')?.check(checkProvisioner);
+    attributesClass.requireField('parameters', 'must contain at least one key/value pair')?.check(checkParameters);
     if (old !== undefined) forbidChanges(attributesClass, old, ['driverName', 'parameters']);
   },
 };
@@ -73,7 +73,7 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
     const [expressions, seenKeys] = [term.at('matchLabelExpressions'), new Set()];
     for (const expression of expressions.items()) {
       const seenValues = new Set();
-      for (const value of expression.need('values')?.items() ?? []) value.unique(seenValues);
+      for (const value of expression.requireField('values')?.items() ?? []) value.unique(seenValues);
       expression.at('key').checkFormat(qualifiedName);
       expression.at('key').unique(seenKeys);
     }
@@ -112,7 +112,7 @@ export const csiNodeValidator: Validator<CSINode> = {
     const [drivers, seenNames] = [node.at('spec').at('drivers'), new Set()];
     for (const driver of drivers.items()) {
       checkDriverName(driver.at('name'));
-      if ((driver.need('nodeID')?.text ?? '').length > 256)
+      if ((driver.requireField('nodeID')?.text ?? '').length > 256)
         driver.at('nodeID').invalid('must be 256 characters or less');
       driver.at('allocatable').nonNegative('count');
       driver.at('name').unique(seenNames);
@@ -123,13 +123,13 @@ export const csiNodeValidator: Validator<CSINode> = {
         key.checkFormat(qualifiedName);
       }
     }
-    // An existing driver entry is immutable, except for `allocatable` if the feature is enabled. `mutable`
+    // An existing driver entry is immutable, except for `allocatable` if the feature is enabled. `clearedFields`
     // clears that field on both sides of the comparison. A new entry is compared with itself, so it passes.
     const oldDrivers = new Map(old?.spec.drivers.map((driver) => [driver.name, driver]));
-    const mutable = hasFeature(node, 'MutableCSINodeAllocatableCount') ? { allocatable: undefined } : {};
+    const clearedFields = hasFeature(node, 'MutableCSINodeAllocatableCount') ? { allocatable: undefined } : {};
     for (const driver of drivers.items()) {
-      const immutablePart = driver.withValue({ ...driver.value, ...mutable }).reportedAt(drivers);
-      immutablePart.immutable({ ...(oldDrivers.get(driver.at('name').text) ?? driver.value), ...mutable });
+      const immutablePart = driver.withValue({ ...driver.value, ...clearedFields }).reportedAt(drivers);
+      immutablePart.immutable({ ...(oldDrivers.get(driver.at('name').text) ?? driver.value), ...clearedFields });
     }
   },
 };
@@ -151,12 +151,12 @@ export const attachmentValidator: Validator<VolumeAttachment> = {
   check(attachment, old) {
     const spec = attachment.at('spec');
     const source = spec.at('source');
-    const [name, inline] = [source.ifSet('persistentVolumeName'), source.ifSet('inlineVolumeSpec')];
+    const [name, inlineSpec] = [source.ifSet('persistentVolumeName'), source.ifSet('inlineVolumeSpec')];
     const text = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
-    spec.need('attacher');
-    if (name && inline) source.forbidden(text);
-    else if (inline) checkInlineVolume(inline);
-    else if (name) source.need('persistentVolumeName', 'must specify non empty persistentVolumeName');
+    spec.requireField('attacher');
+    if (name && inlineSpec) source.forbidden(text);
+    else if (inlineSpec) checkInlineVolume(inlineSpec);
+    else if (name) source.requireField('persistentVolumeName', 'must specify non empty persistentVolumeName');
     else source.required(text);
     spec.at('nodeName').checkFormat(dnsSubdomain);
     if (old !== undefined) spec.immutable(old.spec);

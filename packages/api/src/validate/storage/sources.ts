@@ -15,12 +15,12 @@ const namesInErrors = new Map([
 
 /** Returns a function that checks that a volume sets exactly one source, and then validates that source. */
 export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => void {
-  const order = Object.keys(checks);
+  const sourceOrder = Object.keys(checks);
   const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
   return (volume) => {
     const [firstSource, ...extraSources] = Object.keys(volume.fields)
       .filter(isSource)
-      .sort((a, b) => order.indexOf(a) - order.indexOf(b));
+      .sort((a, b) => sourceOrder.indexOf(a) - sourceOrder.indexOf(b));
     if (firstSource === undefined) volume.required('must specify a volume type');
     else
       checks[firstSource]?.(
@@ -41,7 +41,7 @@ export function requireFields<T>(
   ...fieldNames: readonly NoInfer<keyof T & string>[]
 ): (source: Cursor<T>) => void {
   return (source) => {
-    for (const name of fieldNames) source.need(name);
+    for (const name of fieldNames) source.requireField(name);
   };
 }
 
@@ -57,21 +57,21 @@ const azureDiskUriFormats = {
 /** Sources that pods and PersistentVolumes check in the same way. */
 export const sharedSources = {
   hostPath: (source) => {
-    if (source.need('path') === undefined) return;
+    if (source.requireField('path') === undefined) return;
     source.at('path').checkFormat(withoutBacksteps);
     source.ifSet('type')?.oneOf();
   },
   gcePersistentDisk: (source) => {
-    source.need('pdName');
+    source.requireField('pdName');
     source.at('partition').between(0, 255, partitionText);
   },
   awsElasticBlockStore: (source) => {
-    source.need('volumeID');
+    source.requireField('volumeID');
     source.at('partition').between(0, 255, partitionText);
   },
   nfs: (source) => {
-    source.need('server');
-    source.need('path');
+    source.requireField('server');
+    source.requireField('path');
     if (!source.fields.path?.startsWith('/')) source.at('path').invalid('must be an absolute path');
   },
   flocker: (source) => {
@@ -83,53 +83,53 @@ export const sharedSources = {
   },
   quobyte: (source) => {
     const text = 'must be a host:port pair or multiple pairs separated by commas';
-    const [registry, tenant] = [source.need('registry', text), source.at('tenant')];
+    const [registry, tenant] = [source.requireField('registry', text), source.at('tenant')];
     if (registry !== undefined && tenant.text.length > 64)
       tenant.required('must be a UUID and may not exceed a length of 64 characters');
     else if (registry?.text.split(',').some((pair) => !/^(\[[^\]]*\]|[^:]*):[^:]*$/.test(pair)))
       registry.invalid(text);
-    source.need('volume');
+    source.requireField('volume');
   },
   fc: (source) => {
     if (source.fields.wwids === undefined)
-      source.need('targetWWNs', 'must specify either targetWWNs or wwids, but not both');
+      source.requireField('targetWWNs', 'must specify either targetWWNs or wwids, but not both');
     else source.ifSet('targetWWNs')?.invalid('targetWWNs and wwids can not be specified simultaneously');
     if (source.fields.targetWWNs !== undefined)
-      source.need('lun', 'lun is required if targetWWNs is specified')?.between(0, 255);
+      source.requireField('lun', 'lun is required if targetWWNs is specified')?.between(0, 255);
   },
   flexVolume: (source) => {
-    source.need('driver');
+    source.requireField('driver');
     for (const [key] of source.at('options').entries())
       if (/^([^/]*\.)?(kubernetes|k8s)\.io(\/|$)/i.test(key.text))
         key.invalid('kubernetes.io and k8s.io namespaces are reserved');
   },
   azureDisk: (source) => {
-    source.need('diskName');
-    source.need('diskURI');
+    source.requireField('diskName');
+    source.requireField('diskURI');
     source.ifSet('cachingMode')?.oneOf();
     source.ifSet('kind')?.oneOf();
     const [prefix, uriTemplate] = azureDiskUriFormats[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
     if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + uriTemplate]);
   },
   storageos: (source) => {
-    source.need('volumeName')?.checkFormat(dnsLabel);
+    source.requireField('volumeName')?.checkFormat(dnsLabel);
     source.ifSet('volumeNamespace')?.checkFormat(dnsLabel);
-    source.ifSet('secretRef')?.need('name');
+    source.ifSet('secretRef')?.requireField('name');
   },
 } satisfies SourceChecks<Volume>;
 
-const iscsiName = /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
+const iscsiNamePattern = /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
 
 /** `prefixText` is the error message for an iSCSI name with an unknown prefix. */
 export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string): void {
   const nameFormat: Format = (name) => {
-    if (iscsiName.test(name)) return [];
+    if (iscsiNamePattern.test(name)) return [];
     return [/^(iqn|eui|naa)/.test(name) ? 'must be valid format' : prefixText];
   };
-  source.need('targetPortal');
-  source.need('iqn')?.checkFormat(nameFormat);
+  source.requireField('targetPortal');
+  source.requireField('iqn')?.checkFormat(nameFormat);
   source.at('lun').between(0, 255);
-  if (source.fields.chapAuthDiscovery || source.fields.chapAuthSession) source.need('secretRef');
+  if (source.fields.chapAuthDiscovery || source.fields.chapAuthSession) source.requireField('secretRef');
   source.ifSet('initiatorName')?.reportedAt(source, '.initiatorname').checkFormat(nameFormat);
 }
 

@@ -31,8 +31,8 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   gcePersistentDisk: sharedSources.gcePersistentDisk,
   awsElasticBlockStore: sharedSources.awsElasticBlockStore,
   glusterfs: (source) => {
-    source.need('endpoints');
-    source.need('path');
+    source.requireField('endpoints');
+    source.requireField('path');
     const namespace = source.ifSet('endpointsNamespace');
     if (namespace?.text === '')
       namespace.invalid('if the endpointnamespace is set, it must be a valid namespace name');
@@ -45,17 +45,17 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   cephfs: requireFields('monitors'),
   iscsi: (source) => {
     checkIscsi(source, 'must be valid format');
-    source.ifSet('secretRef')?.need('name');
+    source.ifSet('secretRef')?.requireField('name');
   },
   cinder: (source) => {
-    source.need('volumeID');
+    source.requireField('volumeID');
     source.ifSet('secretRef')?.check(requireFields('name', 'namespace'));
   },
   fc: sharedSources.fc,
   flexVolume: sharedSources.flexVolume,
   azureFile: (source) => {
     source.check(requireFields('secretName', 'shareName'));
-    if (source.fields.secretNamespace === '') source.need('secretNamespace');
+    if (source.fields.secretNamespace === '') source.requireField('secretNamespace');
   },
   vsphereVolume: requireFields('volumePath'),
   photonPersistentDisk: requireFields('pdID'),
@@ -63,20 +63,20 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   azureDisk: sharedSources.azureDisk,
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   local: (source, spec) => {
-    source.need('path')?.checkFormat(withoutBacksteps);
-    spec.need('nodeAffinity', 'Local volume requires node affinity');
+    source.requireField('path')?.checkFormat(withoutBacksteps);
+    spec.requireField('nodeAffinity', 'Local volume requires node affinity');
   },
   storageos: (source) => {
     sharedSources.storageos(source);
-    source.ifSet('secretRef')?.need('namespace');
+    source.ifSet('secretRef')?.requireField('namespace');
   },
   csi: (source) => {
     checkDriverName(source.at('driver'));
-    source.need('volumeHandle');
+    source.requireField('volumeHandle');
     for (const operation of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
       const secret = source.ifSet(`${operation}SecretRef`);
-      secret?.need('name')?.checkFormat(dnsSubdomain);
-      secret?.need('namespace')?.checkFormat(dnsLabel);
+      secret?.requireField('name')?.checkFormat(dnsSubdomain);
+      secret?.requireField('namespace')?.checkFormat(dnsLabel);
     }
   },
 };
@@ -86,12 +86,12 @@ export const volumeValidator: Validator<PersistentVolume> = {
   strictFinalizers: true,
   check(volume, old) {
     const spec = volume.at('spec');
-    spec.need('accessModes')?.check(checkAccessModes);
+    spec.requireField('accessModes')?.check(checkAccessModes);
     checkCapacity(spec.at('capacity'));
     spec.ifSet('persistentVolumeReclaimPolicy')?.oneOf();
     spec
       .ifSet('nodeAffinity')
-      ?.need('required', 'must specify required node constraints')
+      ?.requireField('required', 'must specify required node constraints')
       ?.check(checkNodeSelector);
     checkInitiator(
       spec.fields.iscsi,
@@ -132,8 +132,8 @@ function checkCapacity(capacity: Cursor<StringMap>): void {
 
 function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
   if (spec.fields.volumeAttributesClassName === undefined) return;
-  spec.need('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(dnsSubdomain);
-  spec.need('csi', 'has to be specified when using volumeAttributesClassName');
+  spec.requireField('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(dnsSubdomain);
+  spec.requireField('csi', 'has to be specified when using volumeAttributesClassName');
 }
 
 function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
@@ -183,8 +183,8 @@ export function checkInlineVolume(spec: Cursor<PersistentVolumeSpec>): void {
   const text = `may not be specified ${inlineText}`;
   spec.ifSet('claimRef')?.forbidden(text);
   spec.ifSet('capacity')?.forbidden(text);
-  spec.need('csi', `has to be specified ${inlineText}`);
-  spec.need('accessModes')?.check(checkAccessModes);
+  spec.requireField('csi', `has to be specified ${inlineText}`);
+  spec.requireField('accessModes')?.check(checkAccessModes);
   if (spec.fields.persistentVolumeReclaimPolicy !== 'Retain')
     spec.ifSet('persistentVolumeReclaimPolicy')?.forbidden(`may only be Retain ${inlineText}`);
   spec.ifSet('nodeAffinity')?.forbidden(text);

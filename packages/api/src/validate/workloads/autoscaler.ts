@@ -37,15 +37,15 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
 };
 
 function checkReference(reference: Cursor<CrossVersionObjectReference>): void {
-  reference.need('kind')?.checkFormat(pathSegment);
-  reference.need('name')?.checkFormat(pathSegment);
+  reference.requireField('kind')?.checkFormat(pathSegment);
+  reference.requireField('name')?.checkFormat(pathSegment);
   reference.at('apiVersion').checkFormat(groupVersionFormat);
 }
 
 const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
 
 function checkMetric(metric: Cursor<MetricSpec>): void {
-  metric.need('type', 'must specify a metric source type');
+  metric.requireField('type', 'must specify a metric source type');
   const type = metric.at('type');
   type.oneOf();
   const present = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
@@ -56,22 +56,22 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
   const expectedSource = type.oneOf()
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;
-  if (expectedSource !== undefined) metric.need(expectedSource, 'must populate information for the given metric source');
+  if (expectedSource !== undefined) metric.requireField(expectedSource, 'must populate information for the given metric source');
   if (present.length > 1)
     for (const sourceName of present)
       if (sourceName !== expectedSource) metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 
 function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
-  const resource = metric.at(sourceName).need('name', 'must specify a resource name');
+  const resource = metric.at(sourceName).requireField('name', 'must specify a resource name');
   if (sourceName === 'containerResource') {
     resource?.checkFormat(containerResourceFormat);
-    metric.at(sourceName).need('container', 'must specify a container')?.checkFormat(dnsLabel);
+    metric.at(sourceName).requireField('container', 'must specify a container')?.checkFormat(dnsLabel);
   }
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
   if (target.fields.averageValue === undefined)
-    target.need('averageUtilization', 'must set either a target raw value or a target utilization');
+    target.requireField('averageUtilization', 'must set either a target raw value or a target utilization');
   else if (target.fields.averageUtilization !== undefined)
     target.at('averageValue').forbidden('may not set both a target raw value and a target utilization');
 }
@@ -84,16 +84,16 @@ const missingTargetMessages = {
 
 function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
   if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
-  metric.at(sourceName).at('metric').need('name', 'must specify a metric name')?.checkFormat(pathSegment);
+  metric.at(sourceName).at('metric').requireField('name', 'must specify a metric name')?.checkFormat(pathSegment);
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
-  if (sourceName === 'pods' || target.fields.value === undefined) target.need('averageValue', missingTargetMessages[sourceName]);
+  if (sourceName === 'pods' || target.fields.value === undefined) target.requireField('averageValue', missingTargetMessages[sourceName]);
   if (sourceName === 'external' && target.fields.averageValue !== undefined)
     target.ifSet('value')?.forbidden('may not set both a target value for metric and a per-pod target');
 }
 
 function checkTarget(target: Cursor<MetricTarget>): void {
-  target.need('type', 'must specify a metric target type');
+  target.requireField('type', 'must specify a metric target type');
   if (!['Utilization', 'Value', 'AverageValue'].includes(target.at('type').text))
     target.at('type').invalid('must be either Utilization, Value, or AverageValue');
   for (const amount of [target.ifSet('value'), target.ifSet('averageValue')])
@@ -105,7 +105,7 @@ function checkScalingRules(rules: Cursor<HPAScalingRules>): void {
   rules.at('stabilizationWindowSeconds').atLeast(0, 'must be greater than or equal to zero');
   rules.at('stabilizationWindowSeconds').atMost(3_600);
   rules.ifSet('selectPolicy')?.oneOf();
-  for (const policy of rules.need('policies', 'must specify at least one Policy')?.items() ?? []) {
+  for (const policy of rules.requireField('policies', 'must specify at least one Policy')?.items() ?? []) {
     policy.at('type').oneOf();
     policy.at('value').atLeast(1, 'must be greater than zero');
     policy.at('periodSeconds').atLeast(1, 'must be greater than zero');

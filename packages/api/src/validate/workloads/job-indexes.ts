@@ -7,12 +7,12 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
   const intervals: Interval[] = [];
   let previousEnd = -1;
   for (const part of text.split(',')) {
-    const [low = '', toText, ...extraParts] = part.split('-');
+    const [fromText = '', toText, ...extraParts] = part.split('-');
     if (extraParts.length > 0)
       return `the fragment "${part}" violates the requirement that an index interval can have at most two parts separated by '-'`;
-    for (const bound of [low, ...(toText === undefined ? [] : [toText])])
+    for (const bound of [fromText, ...(toText === undefined ? [] : [toText])])
       if (!/^\d+$/.test(bound)) return `cannot convert string to integer for index: "${bound}"`;
-    const [from, to] = [Number(low), Number(toText ?? low)];
+    const [from, to] = [Number(fromText), Number(toText ?? fromText)];
     for (const index of [from, to]) if (index >= completions) return `too large index: "${index}"`;
     if (from <= previousEnd) return `non-increasing order, previous: ${previousEnd}, current: ${from}`;
     if (toText !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;

@@ -13,14 +13,14 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
   if (!rules.maxItems(rulesMax)) return;
   for (const rule of rules.items()) {
     const { action, onExitCodes, onPodConditions } = rule.fields;
-    rule.need('action', 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]')?.oneOf();
+    rule.requireField('action', 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]')?.oneOf();
     if (action === 'FailIndex' && spec.fields.backoffLimitPerIndex === undefined)
       rule.at('action').invalid('requires the backoffLimitPerIndex to be set');
     if (onExitCodes !== undefined) checkExitCodes(rule.at('onExitCodes'), spec.at('template').at('spec'));
     rule.at('onPodConditions').maxItems(rulesMax);
     for (const pattern of rule.itemsAt('onPodConditions')) {
       pattern.at('type').checkFormat(qualifiedName);
-      pattern.need('status', 'valid values: ["False" "True" "Unknown"]')?.oneOf();
+      pattern.requireField('status', 'valid values: ["False" "True" "Unknown"]')?.oneOf();
     }
     if (onExitCodes && onPodConditions)
       rule.invalid('specifying both OnExitCodes and OnPodConditions is not supported', omittedValue);
@@ -31,7 +31,7 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
 
 function checkExitCodes(requirement: Cursor<PodFailurePolicyOnExitCodesRequirement>, pod: Cursor<PodSpec>): void {
   const { containerName, operator, values = [] } = requirement.fields;
-  requirement.need('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
+  requirement.requireField('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
   if (!allContainers(pod).some(({ fields }) => fields.name === containerName))
     requirement
       .ifSet('containerName')
@@ -51,7 +51,7 @@ export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
   const { completions = 0 } = spec.fields;
   const rules = spec
     .ifSet('successPolicy')
-    ?.need('rules', 'at least one rules must be specified when the successPolicy is specified');
+    ?.requireField('rules', 'at least one rules must be specified when the successPolicy is specified');
   rules?.maxItems(rulesMax);
   for (const rule of rules?.items() ?? []) {
     const [indexes, succeededCount] = [rule.ifSet('succeededIndexes'), rule.ifSet('succeededCount')];

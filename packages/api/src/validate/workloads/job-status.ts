@@ -26,7 +26,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   if (isFinished) {
     status.at('active').atMost(0, 'active>0 is invalid for finished job');
     if (!spec.suspend || spec.completions !== 0)
-      status.need('startTime', 'startTime is required for finished job');
+      status.requireField('startTime', 'startTime is required for finished job');
     if (seenUids.size > 0) uncounted.invalid('must be empty for finished job');
   }
   checkFinishedIndexes(status, spec);
@@ -51,7 +51,7 @@ function checkTerminalConditions(status: Cursor<JobStatus>): void {
   if (isTrue('Complete')) {
     for (const type of ['Failed', 'FailureTarget'].filter(isTrue))
       reportConditionError(status, `set Complete=True and ${type}=true conditions`);
-    status.need('completionTime', 'completionTime is required for Complete jobs');
+    status.requireField('completionTime', 'completionTime is required for Complete jobs');
   } else completionTime?.invalid('cannot set completionTime when there is no Complete=True condition');
   if (completionTime !== undefined && completionTime.text < status.at('startTime').text)
     completionTime.invalid('must be equal to or after `startTime`');
@@ -76,9 +76,9 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
       ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
   // Intervals within one list do not overlap, so any overlap after sorting is between the two lists.
   const sorted = intervals.sort(([a], [b]) => a - b);
-  const overlap = sorted.find(([from], at) => from <= (sorted[at - 1]?.[1] ?? -1))?.[0];
-  if (overlap !== undefined)
-    status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${overlap}`);
+  const overlapIndex = sorted.find(([from], at) => from <= (sorted[at - 1]?.[1] ?? -1))?.[0];
+  if (overlapIndex !== undefined)
+    status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${overlapIndex}`);
 }
 
 function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus = {} }: Job): void {

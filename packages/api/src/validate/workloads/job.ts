@@ -21,8 +21,8 @@ const indexedParallelismMax = 100_000;
  * A Job with more completions than this has stricter limits, so that the list of failed indexes still fits in
  * its status (KEP-3850).
  */
-const manyCompletions = 100_000;
-const manyFailuresMax = 10_000;
+const largeJobCompletions = 100_000;
+const largeJobFailuresMax = 10_000;
 /**
  * A Job's name has at most 63 characters, and a CronJob names its Jobs by appending an 11-character timestamp
  * suffix.
@@ -39,12 +39,12 @@ export const jobValidator: Validator<Job> = {
     checkJobSpec(spec);
     // Without a manual or existing selector there is nothing to check: the apiserver generates one.
     if (manualSelector || selector || old?.spec?.selector) {
-      spec.need('selector');
+      spec.requireField('selector');
       if (checkSelector(spec.at('selector'))) checkSelectorMatchesTemplate(selector, spec.at('template'));
     }
-    const lastHost = `${name.text}-${completions - 1}`;
-    if (completionMode === 'Indexed' && completions > 0 && dnsLabel(lastHost).length > 0)
-      name.invalid(`will not able to create pod with invalid DNS label: ${lastHost}`);
+    const lastPodHostname = `${name.text}-${completions - 1}`;
+    if (completionMode === 'Indexed' && completions > 0 && dnsLabel(lastPodHostname).length > 0)
+      name.invalid(`will not able to create pod with invalid DNS label: ${lastPodHostname}`);
     if (old !== undefined) checkJobChanges(spec, old);
   },
   status: (job, old) => checkJobStatus(job, old),
@@ -90,7 +90,7 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
     'backoffLimitPerIndex',
     'maxFailedIndexes',
   );
-  if (maxFailedIndexes !== undefined) spec.need('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
+  if (maxFailedIndexes !== undefined) spec.requireField('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
   spec.ifSet('managedBy')?.check(checkDomainPath);
   spec.ifSet('managedBy')?.maxBytes(63);
   spec.ifSet('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
@@ -113,7 +113,7 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
 }
 
 function checkIndexedJob(spec: Cursor<JobSpec>): void {
-  const completions = spec.need('completions', 'when completion mode is Indexed');
+  const completions = spec.requireField('completions', 'when completion mode is Indexed');
   spec
     .at('parallelism')
     .atMost(
@@ -122,12 +122,12 @@ function checkIndexedJob(spec: Cursor<JobSpec>): void {
     );
   if (completions === undefined) return;
   spec.ifSet('maxFailedIndexes')?.atMost(completions.number, 'must be less than or equal to completions');
-  spec.ifSet('maxFailedIndexes')?.atMost(manyCompletions);
-  if (completions.number <= manyCompletions || spec.fields.backoffLimitPerIndex === undefined) return;
-  spec.need('maxFailedIndexes', `must be specified when completions is above ${manyCompletions}`);
-  const text = `must be less than or equal to ${manyFailuresMax} when completions are above ${manyCompletions}`;
+  spec.ifSet('maxFailedIndexes')?.atMost(largeJobCompletions);
+  if (completions.number <= largeJobCompletions || spec.fields.backoffLimitPerIndex === undefined) return;
+  spec.requireField('maxFailedIndexes', `must be specified when completions is above ${largeJobCompletions}`);
+  const text = `must be less than or equal to ${largeJobFailuresMax} when completions are above ${largeJobCompletions}`;
   for (const name of ['parallelism', 'maxFailedIndexes'] as const)
-    spec.at(name).atMost(manyFailuresMax, `${text} and used with backoff limit per index`);
+    spec.at(name).atMost(largeJobFailuresMax, `${text} and used with backoff limit per index`);
 }
 
 function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): void {
@@ -142,8 +142,8 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
     hasFeature(spec, 'MutableSchedulingDirectivesForSuspendedJobs') &&
     !status?.active &&
     status?.conditions?.some((condition) => condition.type === 'Suspended' && condition.status === 'True');
-  const isIdle = old?.suspend === true && (status?.startTime === undefined || hasStopped);
-  if (!isIdle || !deepEqual(immutablePart(template), immutablePart(template.withValue(old.template))))
+  const isSuspendedWithoutPods = old?.suspend === true && (status?.startTime === undefined || hasStopped);
+  if (!isSuspendedWithoutPods || !deepEqual(immutablePart(template), immutablePart(template.withValue(old.template))))
     template.immutable(old?.template);
   for (const name of [
     'completionMode',
@@ -158,7 +158,7 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
 /** Leaves out the fields that can change while a suspended Job has no pods (KEP-2926, KEP-5440). */
 function immutablePart(template: Cursor<PodTemplateSpec>): object {
   const { metadata, spec } = template.fields;
-  const immutableFields = (container: Container) =>
+  const immutableFieldsOf = (container: Container) =>
     hasFeature(template, 'MutablePodResourcesForSuspendedJobs')
       ? { ...container, resources: undefined }
       : container;
@@ -167,8 +167,8 @@ function immutablePart(template: Cursor<PodTemplateSpec>): object {
     metadata: { ...metadata, labels: undefined, annotations: undefined },
     spec: {
       ...spec,
-      containers: spec?.containers.map(immutableFields),
-      initContainers: spec?.initContainers?.map(immutableFields),
+      containers: spec?.containers.map(immutableFieldsOf),
+      initContainers: spec?.initContainers?.map(immutableFieldsOf),
       affinity,
       nodeSelector: undefined,
       tolerations: undefined,
@@ -181,7 +181,7 @@ export const cronJobValidator: Validator<CronJob> = {
   strictFinalizers: true,
   check(cronJob) {
     const [spec, name] = [cronJob.at('spec'), cronJob.at('metadata').at('name')];
-    spec.need('schedule')?.checkFormat(cronScheduleFormat);
+    spec.requireField('schedule')?.checkFormat(cronScheduleFormat);
     spec.nonNegative('startingDeadlineSeconds');
     spec.ifSet('timeZone')?.checkFormat((zone) => [timeZoneError(zone) ?? []].flat());
     spec.at('concurrencyPolicy').oneOf();

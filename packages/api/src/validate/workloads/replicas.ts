@@ -45,7 +45,7 @@ export const deploymentValidator: Validator<Deployment> = {
 
 function checkSelectorAndTemplate(spec: Cursor<ReplicaSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
-  spec.need('selector');
+  spec.requireField('selector');
   checkSelectorNotEmpty(selector, 'deployment');
   if (!checkSelector(selector)) {
     selector.invalid('invalid label selector');
@@ -88,9 +88,9 @@ export const replicationControllerValidator: Validator<ReplicationController> = 
   check(controller) {
     const spec = controller.at('spec');
     spec.nonNegative('minReadySeconds');
-    spec.need('selector');
+    spec.requireField('selector');
     spec.nonNegative('replicas');
-    const template = spec.need('template');
+    const template = spec.requireField('template');
     if (template === undefined) return;
     checkSelectorMatchesTemplate({ matchLabels: spec.fields.selector }, template);
     checkPodTemplate(template);

@@ -126,7 +126,7 @@ function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void
  */
 function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
-  spec.need('selector');
+  spec.requireField('selector');
   checkSelectorNotEmpty(selector, 'statefulset');
   if (checkSelector(selector)) {
     const claimNames = new Set(spec.fields.volumeClaimTemplates?.map(({ metadata }) => metadata?.name ?? ''));
@@ -152,7 +152,7 @@ export const revisionValidator: Validator<ControllerRevision> = {
   check(revision, old) {
     revision.nonNegative('revision');
     if (old !== undefined) revision.at('data').immutable(old.data);
-    else if (revision.need('data', 'data is mandatory') && !isObject(revision.fields.data))
+    else if (revision.requireField('data', 'data is mandatory') && !isObject(revision.fields.data))
       revision.at('data').required('data must be a valid JSON object');
   },
 };

@@ -64,9 +64,9 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     if (reviewKinds.includes(attributes.kind)) return [];
     const bindings = sortByName(await this.#lookup.list<B>(this.#bindingKind));
     if (bindings.length === 0) return [];
-    const labelsOf = async (name: string) =>
+    const getNamespaceLabels = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const lookups = { labelsOf, equivalents: this.#equivalents };
+    const lookups = { getNamespaceLabels, equivalents: this.#equivalents };
     const matches: PolicyMatch<P, B>[] = [];
     for (const policy of sortByName(await this.#lookup.list<P>(this.#policyKind))) {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);

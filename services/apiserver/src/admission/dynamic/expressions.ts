@@ -9,7 +9,7 @@ import {
   type EnvironmentOptions,
   EvaluationError,
   formatType,
-  opaque,
+  opaqueType,
   ResourceCheck,
   type Type,
   types,
@@ -58,8 +58,8 @@ export function asExpressionError(error: unknown): ExpressionError {
 
 /** The types of the variables that authorizerValues() returns. */
 export const authorizerTypes: Readonly<Record<string, Type>> = {
-  authorizer: opaque('kubernetes.authorization.Authorizer'),
-  'authorizer.requestResource': opaque('kubernetes.authorization.ResourceCheck'),
+  authorizer: opaqueType('kubernetes.authorization.Authorizer'),
+  'authorizer.requestResource': opaqueType('kubernetes.authorization.ResourceCheck'),
 };
 
 /**
@@ -107,10 +107,10 @@ export class Expressions {
   check(expression: string, expectedType: ResultType): void {
     const actualType = formatType(this.#compile(expression).type);
     // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
-    const mayFit = actualType === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
+    const mayMatch = actualType === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
     if (expectedType === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(actualType))
       return;
-    if (expectedType === 'dyn' || actualType === expectedType || mayFit) return;
+    if (expectedType === 'dyn' || actualType === expectedType || mayMatch) return;
     throw new ExpressionError(`must evaluate to ${expectedType} but got ${actualType}`);
   }
 

@@ -31,7 +31,7 @@ export function matchCriteriaOf(resources: MatchResources): MatchCriteria {
 
 export interface MatchLookups {
   /** Called only if a selector needs the labels of a namespace. */
-  readonly labelsOf: (namespace: string) => Promise<Labels>;
+  readonly getNamespaceLabels: (namespace: string) => Promise<Labels>;
   readonly equivalents: Equivalents;
 }
 
@@ -43,9 +43,9 @@ export interface MatchLookups {
 export async function selectedKind(
   attributes: ReviewedAttributes,
   criteria: MatchCriteria,
-  { labelsOf, equivalents }: MatchLookups,
+  { getNamespaceLabels, equivalents }: MatchLookups,
 ): Promise<KindInfo | undefined> {
-  const matched = (rules: readonly AnyRule[]): KindInfo | undefined => {
+  const findMatchingKind = (rules: readonly AnyRule[]): KindInfo | undefined => {
     const { kind } = attributes;
     if (rules.some((rule) => matchesRule(attributes, kind, rule))) return kind;
     if (criteria.matchPolicy === 'Exact' || rules.length === 0) return undefined;
@@ -56,10 +56,10 @@ export async function selectedKind(
     }
     return undefined;
   };
-  const kind = matched(criteria.rules);
-  if (kind === undefined || matched(criteria.excludedRules ?? []) !== undefined) return undefined;
+  const kind = findMatchingKind(criteria.rules);
+  if (kind === undefined || findMatchingKind(criteria.excludedRules ?? []) !== undefined) return undefined;
   if (!matchesObject(attributes, criteria.objectSelector)) return undefined;
-  return (await matchesNamespace(attributes, criteria.namespaceSelector, labelsOf)) ? kind : undefined;
+  return (await matchesNamespace(attributes, criteria.namespaceSelector, getNamespaceLabels)) ? kind : undefined;
 }
 
 type AnyRule = RuleWithOperations | NamedRuleWithOperations;
@@ -73,11 +73,11 @@ function matchesRule(
     (list ?? []).some((entry) => entry === '*' || entry === value);
   if (!includesOrWildcard(rule.operations, operation) || !includesOrWildcard(rule.apiGroups, kind.group)) return false;
   if (!includesOrWildcard(rule.apiVersions, kind.version)) return false;
-  const isResource = (rule.resources ?? []).some((pattern) => {
+  const matchesResource = (rule.resources ?? []).some((pattern) => {
     const [resource = '', sub = ''] = pattern.split('/');
     return (resource === '*' || resource === kind.resource) && (sub === '*' || sub === subresource);
   });
-  if (!isResource) return false;
+  if (!matchesResource) return false;
   const resourceNames = 'resourceNames' in rule ? (rule.resourceNames ?? []) : [];
   if (resourceNames.length > 0 && !resourceNames.includes(object.metadata.name)) return false;
   const scope = rule.scope ?? '*';
@@ -88,7 +88,7 @@ function matchesObject(
   { object, old, operation }: ReviewedAttributes,
   selector: MatchCriteria['objectSelector'],
 ): boolean {
-  if (isEmpty(selector)) return true;
+  if (isEmptySelector(selector)) return true;
   // The object of a CONNECT request, such as PodExecOptions, has no labels.
   if (operation === 'CONNECT') return false;
   const matchesLabels = (candidate: KubeObject | undefined) =>
@@ -101,13 +101,13 @@ async function matchesNamespace(
   selector: MatchCriteria['namespaceSelector'],
   labelsOf: (namespace: string) => Promise<Labels>,
 ): Promise<boolean> {
-  if (isEmpty(selector)) return true;
+  if (isEmptySelector(selector)) return true;
   if (kind === namespaceKind) return matchesSelector(selector, object.metadata.labels ?? {});
   if (!kind.namespaced) return true;
   return matchesSelector(selector, await labelsOf(object.metadata.namespace ?? ''));
 }
 
-function isEmpty(selector: MatchCriteria['objectSelector']): boolean {
+function isEmptySelector(selector: MatchCriteria['objectSelector']): boolean {
   const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
   return Object.keys(matchLabels).length + matchExpressions.length === 0;
 }

@@ -62,7 +62,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       const selected = await policies.select(attributes);
       if (selected.length === 0) return undefined;
       const failures: Failure[] = [];
-      const invocations = await invocationsOf(policies, attributes, { selected, failures });
+      const invocations = await resolveInvocations(policies, attributes, { selected, failures });
       const previousSnapshots = again === true ? snapshotsByObject.get(object) : undefined;
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
@@ -71,7 +71,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
         const snapshot = previousSnapshots?.get(invocation.key);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const values = await policies.celVariables(attributes, invocation.matchedKind);
-        const isInvoked = await invoke(attributes, invocation, { values, failures });
+        const isInvoked = await invokePolicy(attributes, invocation, { values, failures });
         if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
           snapshots.set(invocation.key, jsonText(object));
       }
@@ -81,7 +81,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
   };
 }
 
-async function invocationsOf(
+async function resolveInvocations(
   policies: BoundPolicies<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>,
   attributes: Attributes,
   { selected, failures }: { readonly selected: readonly BoundPolicy[]; readonly failures: Failure[] },
@@ -121,7 +121,7 @@ function recordFailure(
  * Applies a policy's mutations, and skips any mutation that fails. Returns false if the policy's conditions
  * are not met.
  */
-async function invoke(
+async function invokePolicy(
   attributes: Attributes,
   invocation: Invocation,
   { values, failures }: { readonly values: CelVariables; readonly failures: Failure[] },

@@ -13,7 +13,7 @@ import {
   statusErrors,
   undeclaredFieldsMessage,
 } from '@kubelab/api';
-import { EvaluationError, misplacedTypes, toJson, type Value } from '@kubelab/api/cel';
+import { EvaluationError, findTypeNameErrors, toJson, type Value } from '@kubelab/api/cel';
 import { ExpressionError, type ResultType } from './expressions.js';
 import {
   evaluateExpression,
@@ -73,10 +73,10 @@ function decodeOrThrow(kind: KindInfo, value: unknown, createError: (message: st
 function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Value): unknown {
   const patchError = (why: string) => new ExpressionError(`error applying patch: ${why}`);
   const untyped = (why: string) => patchError(`failed to convert patch object to typed object: ${why}`);
-  const json = jsonOf(result);
-  const intent = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
-  const { object: typed } = decodeOrThrow(kind, intent, untyped);
-  const problem = undeclaredFieldsMessage(kind, intent) ?? repeatedItem(kind.schema, typed);
+  const json = celToJson(result);
+  const applyConfiguration = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
+  const { object: typed } = decodeOrThrow(kind, applyConfiguration, untyped);
+  const problem = undeclaredFieldsMessage(kind, applyConfiguration) ?? repeatedItem(kind.schema, typed);
   if (problem !== undefined) throw untyped(problem);
   const atomicPaths = atomicFields(kind.schema, typed);
   if (atomicPaths.length > 0)
@@ -88,10 +88,10 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
   return mergeIntent(kind.schema, object, { ...typed, metadata });
 }
 
-function jsonOf(value: Value): unknown {
+function celToJson(value: Value): unknown {
   try {
-    const misplaced = misplacedTypes(value);
-    if (misplaced.length > 0) throw new ExpressionError(`type mismatch: ${misplaced.join('\n')}`);
+    const typeMismatches = findTypeNameErrors(value);
+    if (typeMismatches.length > 0) throw new ExpressionError(`type mismatch: ${typeMismatches.join('\n')}`);
     return toJson(value);
   } catch (error) {
     throw error instanceof EvaluationError ? new ExpressionError(error.message) : error;
@@ -104,7 +104,7 @@ class TestFailed extends Error {
 }
 
 function applyJsonPatch(object: KubeObject, result: Value): unknown {
-  const json = jsonOf(result);
+  const json = celToJson(result);
   const patch = (Array.isArray(json) ? json : []).map((operation) => ({ op: '', path: '', ...operation }));
   try {
     return jsonPatch(object, patch, ({ message, isFailedTest }) =>

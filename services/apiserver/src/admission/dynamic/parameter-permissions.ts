@@ -44,7 +44,7 @@ function policyError(
   { scope: { user }, object, old }: Attributes,
 ): FieldError | undefined {
   const [paramKind, oldParamKind] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
-  if (paramKind === undefined || deepEqual(paramKind, oldParamKind) || mayRead(dependencies, user, paramKind, {}))
+  if (paramKind === undefined || deepEqual(paramKind, oldParamKind) || mayReadParams(dependencies, user, paramKind, {}))
     return undefined;
   const target = `all objects of the referenced paramKind (kind=${paramKind.kind}, apiVersion=${paramKind.apiVersion})`;
   return fieldErrors.forbidden(
@@ -64,21 +64,21 @@ async function checkBindingAuthor(
     return undefined;
   const policy: Policy | undefined = await dependencies.storage.get(policyKind, '', policyName);
   const { paramKind } = policy?.spec ?? {};
-  if (mayRead(dependencies, user, paramKind, paramRef)) return undefined;
-  const lacks = `user ${formatUser(user)} does not have "get" permission`;
+  if (mayReadParams(dependencies, user, paramKind, paramRef)) return undefined;
+  const missingPermission = `user ${formatUser(user)} does not have "get" permission`;
   const unable = (step: string) =>
     fieldErrors.forbidden(
       'spec.paramRef',
-      `unable to ${step} to determine minimum required permissions and ${lacks} for all groups, versions and resources`,
+      `unable to ${step} to determine minimum required permissions and ${missingPermission} for all groups, versions and resources`,
     );
   if (policy === undefined) return unable(`get policy ${policyName}`);
   if (paramKind !== undefined && parameterKind(dependencies, paramKind) === undefined)
     return unable(`resolve paramKind &{${paramKind.apiVersion} ${paramKind.kind}}`);
-  return fieldErrors.forbidden('spec.paramRef', `${lacks} on the object referenced by paramRef`);
+  return fieldErrors.forbidden('spec.paramRef', `${missingPermission} on the object referenced by paramRef`);
 }
 
 /** If the kind, namespace or name is unknown, the user needs the wildcard permission (`*`) for that part. */
-function mayRead(
+function mayReadParams(
   dependencies: PluginDependencies,
   user: UserInfo,
   paramKind: ParamKind | undefined,

@@ -42,7 +42,7 @@ interface Denial {
   /** The position of the failed validation. */
   readonly expressionIndex?: number;
   /** A configuration error denies the request, whatever the binding's actions are. */
-  readonly isFault?: true;
+  readonly isConfigError?: true;
 }
 
 /** Receives the value of one of a policy's auditAnnotations. */
@@ -102,8 +102,8 @@ class Policies {
       const startedMs = clock.monotonicMs();
       const denials = await this.#evaluateBinding(attributes, match, publish);
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
-      for (const { reason, message, expressionIndex = 0, isFault } of denials) {
-        const validationActions = isFault ? ['Deny'] : (binding.spec?.validationActions ?? []);
+      for (const { reason, message, expressionIndex = 0, isConfigError } of denials) {
+        const validationActions = isConfigError ? ['Deny'] : (binding.spec?.validationActions ?? []);
         const labels = {
           policy: policyAndBinding.policy,
           policy_binding: policyAndBinding.binding,
@@ -135,7 +135,7 @@ class Policies {
     const params = await this.#policyMatcher.params(attributes, match);
     if (typeof params === 'string') {
       const message = `failed to configure binding: ${params}`;
-      return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isFault: true }];
+      return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isConfigError: true }];
     }
     const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
     const values = {
@@ -178,7 +178,7 @@ export function evaluatePolicy(
         if (typeof value === 'string' && value.trim() !== '')
           publish?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {
-        for (const failure of denialsForError(asExpressionError(error))) denials.push({ isFault: true, ...failure });
+        for (const failure of denialsForError(asExpressionError(error))) denials.push({ isConfigError: true, ...failure });
       }
     }
     return denials;

@@ -51,7 +51,7 @@ export function withVariables(
 function memoizeVariable(name: string, evaluate: () => Value): () => Value {
   let outcome: Value | EvaluationError | undefined;
   return () => {
-    if (outcome === undefined) outcome = outcomeOf(name, evaluate);
+    if (outcome === undefined) outcome = tryEvaluate(name, evaluate);
     if (outcome instanceof EvaluationError) throw outcome;
     return outcome;
   };
@@ -61,7 +61,7 @@ function memoizeVariable(name: string, evaluate: () => Value): () => Value {
  * Returns a variable's failure as an EvaluationError, so that operators such as `||` can ignore it if the
  * other operand decides the result, like in Kubernetes.
  */
-function outcomeOf(name: string, evaluate: () => Value): Value | EvaluationError {
+function tryEvaluate(name: string, evaluate: () => Value): Value | EvaluationError {
   try {
     return evaluate();
   } catch (error) {

@@ -1,7 +1,7 @@
 import { applyDefaults, fieldErrors, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 
 /** Fields that neither webhooks nor policies can change. */
-const identity = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
+const protectedFields = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
 
 /**
  * Overwrites `object` in place with `mutatedObject`, the result of a mutating webhook or policy, and applies defaults.
@@ -21,7 +21,7 @@ export function replaceContent(kind: KindInfo, object: KubeObject, mutatedObject
   }
   applyDefaults(kind, mutatedObject);
   if (metadata.uid !== undefined) mutatedObject.metadata.uid ||= metadata.uid;
-  for (const key of identity)
+  for (const key of protectedFields)
     if (metadata[key] === undefined) Reflect.deleteProperty(mutatedObject.metadata, key);
     else Reflect.set(mutatedObject.metadata, key, metadata[key]);
   for (const key of Object.keys(object)) if (!Object.hasOwn(mutatedObject, key)) Reflect.deleteProperty(object, key);

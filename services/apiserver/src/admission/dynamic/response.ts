@@ -29,14 +29,14 @@ interface ReviewRequest {
  * invalid. Most checks apply only to v1 responses, not to v1beta1.
  */
 export function verifyResponse(review: DecodedReview, query: ReviewRequest): ReviewResponse {
-  const invalid = (why: string) => new Error(`received invalid webhook response: ${why}`);
-  if (review.response === undefined) throw invalid('webhook response was absent');
+  const invalidResponseError = (why: string) => new Error(`received invalid webhook response: ${why}`);
+  if (review.response === undefined) throw invalidResponseError('webhook response was absent');
   const response: Response = review.response;
   const { uid = '', allowed = false, patchType } = response;
   const isStrict = query.version === 'v1';
-  if (isStrict && uid !== query.uid) throw invalid(`expected response.uid="${query.uid}", got "${uid}"`);
+  if (isStrict && uid !== query.uid) throw invalidResponseError(`expected response.uid="${query.uid}", got "${uid}"`);
   const problem = isStrict ? (review.typeFault ?? patchError(response, query)) : undefined;
-  if (problem !== undefined) throw invalid(problem);
+  if (problem !== undefined) throw invalidResponseError(problem);
   const patch = allowed && query.isMutating && response.patch ? decodePatch(response.patch) : undefined;
   if (isStrict && patch && patchType !== 'JSONPatch')
     throw new Error(`unsupported patch type "${patchType}"`);
@@ -53,7 +53,7 @@ function patchError({ patch, patchType }: Response, { isMutating }: ReviewReques
 
 function decodePatch(text: string): unknown[] | undefined {
   const undecodable = (why: string) => new Error(`received undecodable patch in webhook response: ${why}`);
-  const mistyped = (value: unknown, type: string) =>
+  const wrongTypeError = (value: unknown, type: string) =>
     undecodable(`json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type jsonpatch.${type}`);
   let patch: unknown;
   try {
@@ -61,8 +61,8 @@ function decodePatch(text: string): unknown[] | undefined {
   } catch {
     throw undecodable(jsonSyntaxError(text));
   }
-  if (!Array.isArray(patch)) throw mistyped(patch, 'Patch');
-  for (const operation of patch) if (!isObject(operation ?? {})) throw mistyped(operation, 'Operation');
+  if (!Array.isArray(patch)) throw wrongTypeError(patch, 'Patch');
+  for (const operation of patch) if (!isObject(operation ?? {})) throw wrongTypeError(operation, 'Operation');
   return patch.length === 0 ? undefined : patch;
 }
 

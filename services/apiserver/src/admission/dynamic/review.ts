@@ -43,11 +43,11 @@ export function requestOf(attributes: ReviewedAttributes, matchedKind: KindInfo)
       ...(user.extra === undefined ? {} : { extra: user.extra }),
     },
     dryRun,
-    options: optionsOf(attributes),
+    options: buildOptions(attributes),
   };
 }
 
-function optionsOf(attributes: ReviewedAttributes): object | null {
+function buildOptions(attributes: ReviewedAttributes): object | null {
   const { operation, scope, options } = attributes;
   if (operation === 'CONNECT') return null;
   const { uid, resourceVersion } = options?.preconditions ?? {};

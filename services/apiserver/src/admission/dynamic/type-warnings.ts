@@ -36,16 +36,16 @@ type Served = Pick<AdmissionOptions, 'customKind' | 'groupVersions'>;
 export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served): ExpressionWarning[] {
   const { matchConstraints, validations = [], variables = [], paramKind } = spec ?? {};
   const schemas = new SchemaTypes();
-  const params = paramKind === undefined ? undefined : kindOf(served, paramKind.apiVersion, paramKind.kind);
-  const environments = kindsIn(matchConstraints?.resourceRules ?? [], served).map((kind) => {
-    const object = schemas.ofKind(kind);
+  const params = paramKind === undefined ? undefined : resolveKind(served, paramKind.apiVersion, paramKind.kind);
+  const environments = kindsInRules(matchConstraints?.resourceRules ?? [], served).map((kind) => {
+    const object = schemas.kindType(kind);
     const declarations = {
       ...authorizerTypes,
       object,
       oldObject: object,
       request: requestType,
       namespaceObject: schemas.schemaType('io.k8s.api.core.v1.Namespace'),
-      ...(params === undefined ? {} : { params: schemas.ofKind(params) }),
+      ...(params === undefined ? {} : { params: schemas.kindType(params) }),
     };
     return { kind, environment: new CelEnvironment({ variables: withVariables(declarations, variables) }) };
   });
@@ -92,14 +92,14 @@ function withVariables(
   return { ...declarations, variables: structOf('variables', fields) };
 }
 
-function kindOf({ customKind }: Served, apiVersion = '', kind = ''): KindInfo | undefined {
+function resolveKind({ customKind }: Served, apiVersion = '', kind = ''): KindInfo | undefined {
   const slashIndex = apiVersion.indexOf('/');
   const [group, version] = [apiVersion.slice(0, Math.max(0, slashIndex)), apiVersion.slice(slashIndex + 1)];
   return findKind({ group, version, kind }) ?? customKind?.(group, version, kind);
 }
 
 /** Returns the kinds that rules name without wildcards, sorted like in Kubernetes. */
-function kindsIn(rules: readonly NamedRuleWithOperations[], { groupVersions }: Served): KindInfo[] {
+function kindsInRules(rules: readonly NamedRuleWithOperations[], { groupVersions }: Served): KindInfo[] {
   const matchedKinds = new Set<KindInfo>();
   for (const { apiGroups = [], apiVersions = [], resources = [] } of rules) {
     if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) continue;
@@ -134,7 +134,7 @@ const scalarTypes: Readonly<Record<Scalar, Type>> = {
 class SchemaTypes {
   readonly #cache = new Map<string, Type>();
 
-  ofKind({ schema }: KindInfo): Type {
+  kindType({ schema }: KindInfo): Type {
     return this.schemaType(schema);
   }
 

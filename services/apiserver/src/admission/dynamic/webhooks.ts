@@ -56,7 +56,7 @@ class Webhooks {
   readonly #callDependencies: WebhookDependencies;
   readonly #authorizer: Authorizer;
   readonly #lookup: Lookup;
-  readonly #kind: KindInfo;
+  readonly #configurationKind: KindInfo;
   readonly #equivalents: Equivalents;
   readonly #observer: AdmissionObserver;
 
@@ -64,7 +64,7 @@ class Webhooks {
     this.#lookup = new Lookup(dependencies.storage);
     this.#authorizer = dependencies.authorizer;
     this.#callDependencies = { callWebhook: dependencies.callWebhook, lookup: this.#lookup };
-    this.#kind = kind;
+    this.#configurationKind = kind;
     this.#observer = dependencies.observer;
     this.#equivalents = new Equivalents(dependencies.groupVersions);
   }
@@ -76,29 +76,29 @@ class Webhooks {
   async *findMatching(attributes: ReviewedAttributes): AsyncGenerator<MatchedWebhook> {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
     if (attributes.kind.group === mutatingWebhookKind.group) return;
-    const configurations = await this.#lookup.list<Configuration>(this.#kind);
+    const configurations = await this.#lookup.list<Configuration>(this.#configurationKind);
     const sorted = [...configurations].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-    let matched = 0;
+    let matchCount = 0;
     const round = Number('again' in attributes && attributes.again === true);
     const hooks = sorted.flatMap(({ webhooks = [], metadata }) =>
       webhooks.map((hook) => ({ hook, configuration: metadata.name })),
     );
     for (const [position, { hook, configuration }] of hooks.entries()) {
-      const matchedKind = await this.#matchedKind(attributes, hook);
+      const matchedKind = await this.#matchWebhook(attributes, hook);
       // Kubernetes numbers all mutating webhooks, but only those validating ones that it calls.
-      const index = this.#kind === mutatingWebhookKind ? position : matched;
+      const index = this.#configurationKind === mutatingWebhookKind ? position : matchCount;
       if (matchedKind === undefined) continue;
-      matched += 1;
+      matchCount += 1;
       yield { hook, matchedKind, configuration, auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}` };
     }
   }
 
-  async #matchedKind(attributes: ReviewedAttributes, hook: Webhook): Promise<KindInfo | undefined> {
+  async #matchWebhook(attributes: ReviewedAttributes, hook: Webhook): Promise<KindInfo | undefined> {
     const { rules = [], matchPolicy, namespaceSelector, objectSelector } = hook;
     const criteria = { rules, matchPolicy, namespaceSelector, objectSelector };
-    const labelsOf = async (name: string) =>
+    const getNamespaceLabels = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const matchedKind = await selectedKind(attributes, criteria, { labelsOf, equivalents: this.#equivalents });
+    const matchedKind = await selectedKind(attributes, criteria, { getNamespaceLabels, equivalents: this.#equivalents });
     const conditions = hook.matchConditions ?? [];
     if (matchedKind === undefined || conditions.length === 0) return matchedKind;
     const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
@@ -130,7 +130,7 @@ class Webhooks {
       throw statusErrors.badRequest(`admission webhook "${hook.name}" does not support dry run`);
     const response = await this.#timed(attributes, hook, this.#sendReview(attributes, hook, matchedKind));
     if (response === undefined) {
-      const type = this.#kind === mutatingWebhookKind ? 'mutation' : 'validating';
+      const type = this.#configurationKind === mutatingWebhookKind ? 'mutation' : 'validating';
       scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
       return undefined;
     }
@@ -147,7 +147,7 @@ class Webhooks {
     pendingResponse: Promise<ReviewResponse | undefined>,
   ): Promise<ReviewResponse | undefined> {
     const { clock, webhook } = this.#observer;
-    const type = this.#kind === mutatingWebhookKind ? 'admit' : 'validating';
+    const type = this.#configurationKind === mutatingWebhookKind ? 'admit' : 'validating';
     const startedMs = clock.monotonicMs();
     let rejected = 'true';
     try {
@@ -177,7 +177,7 @@ class Webhooks {
         .catch((error: unknown) => {
           throw new Error(`failed to call webhook: ${messageOf(error)}`);
         });
-      return verifyResponse(review, { uid, version, isMutating: this.#kind === mutatingWebhookKind });
+      return verifyResponse(review, { uid, version, isMutating: this.#configurationKind === mutatingWebhookKind });
     } catch (error) {
       // All errors are handled alike: the webhook gave no valid response.
       if (hook.failurePolicy === 'Ignore') return undefined;

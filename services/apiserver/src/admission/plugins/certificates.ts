@@ -1,5 +1,5 @@
 import { type CertificateSigningRequest, deepEqual, type KubeObject, statusErrors } from '@kubelab/api';
-import { masters } from '../../auth/authorize.js';
+import { mastersGroup } from '../../auth/authorize.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { certificateKind, podCertificateKind, trustBundleKind } from '../kinds.js';
 
@@ -88,7 +88,7 @@ export function clusterTrustBundleAttest(dependencies: PluginDependencies): Admi
  * Groups with permissions that do not depend on RBAC: `system:masters` in the API, and kubelab's
  * groups in the store and components.
  */
-const isReserved = (group: string) => group === masters || group.startsWith('kubelab:');
+const isReservedGroup = (group: string) => group === mastersGroup || group.startsWith('kubelab:');
 
 /**
  * User names of kubelab components that effectively have admin privileges. `dashboard-0` can impersonate
@@ -114,7 +114,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     const requested = await readRequest(Buffer.from(request, 'base64').toString());
     const refuse = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
     if (requested === undefined) throw refuse('failed to parse CSR');
-    const group = requested.organizations.find(isReserved);
+    const group = requested.organizations.find(isReservedGroup);
     if (group !== undefined)
       throw refuse(`use of ${apiServerSigner} signer with ${group} group is not allowed`);
     const { commonName } = requested;

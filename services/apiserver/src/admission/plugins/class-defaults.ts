@@ -21,7 +21,7 @@ function defaultClassName(classes: readonly KubeObject[], annotations: readonly 
 /** Admission plugin that sets the default StorageClass on PVCs that specify none. */
 export function defaultStorageClass({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const markers = [
+  const defaultAnnotations = [
     'storageclass.kubernetes.io/is-default-class',
     'storageclass.beta.kubernetes.io/is-default-class',
   ];
@@ -34,7 +34,7 @@ export function defaultStorageClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
-      const className = defaultClassName(await lookup.list(storageClassKind), markers);
+      const className = defaultClassName(await lookup.list(storageClassKind), defaultAnnotations);
       if (className !== undefined) spec.storageClassName = className;
     },
   };

@@ -32,6 +32,6 @@ export function defaultTolerationSeconds(dependencies: PluginDependencies): Admi
 }
 
 function toleratesEviction(toleration: Toleration, key: string): boolean {
-  const keyFits = toleration.key === key || (toleration.key ?? '') === '';
-  return keyFits && (toleration.effect === 'NoExecute' || (toleration.effect ?? '') === '');
+  const keyMatches = toleration.key === key || (toleration.key ?? '') === '';
+  return keyMatches && (toleration.effect === 'NoExecute' || (toleration.effect ?? '') === '');
 }

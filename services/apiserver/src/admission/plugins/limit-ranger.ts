@@ -59,10 +59,10 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
 /** Adds missing requests and limits of containers. The added defaults are recorded in an annotation. */
 function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const { spec, metadata } = pod;
-  const ofContainers = limits.filter(({ type }) => type === 'Container');
-  if (spec === undefined || ofContainers.length === 0) return;
-  const requests = Object.assign({}, ...ofContainers.map((item) => item.defaultRequest ?? {}));
-  const defaultLimits = Object.assign({}, ...ofContainers.map((item) => item.default ?? {}));
+  const containerLimits = limits.filter(({ type }) => type === 'Container');
+  if (spec === undefined || containerLimits.length === 0) return;
+  const requests = Object.assign({}, ...containerLimits.map((item) => item.defaultRequest ?? {}));
+  const defaultLimits = Object.assign({}, ...containerLimits.map((item) => item.default ?? {}));
   // The pod is not validated yet, so `containers` may be missing.
   const { containers = [] } = spec;
   const changes = [
@@ -126,31 +126,31 @@ function podAmounts(spec: PodSpec): RequestsAndLimits {
 function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimits): string[] {
   const { type, min = {}, max = {}, maxLimitRequestRatio = {} } = item;
   return [
-    ...sorted(min).flatMap(([name, least]) => {
-      const rule = `minimum ${name} usage per ${type} is ${least}`;
+    ...sorted(min).flatMap(([name, minimum]) => {
+      const rule = `minimum ${name} usage per ${type} is ${minimum}`;
       const [request, limit] = [requests[name], limits[name]];
       if (request === undefined) return [`${rule}.  No request is specified`];
-      if (compareQuantities(request, least) < 0) return [`${rule}, but request is ${request}`];
-      return limit !== undefined && compareQuantities(limit, least) < 0
+      if (compareQuantities(request, minimum) < 0) return [`${rule}, but request is ${request}`];
+      return limit !== undefined && compareQuantities(limit, minimum) < 0
         ? [`${rule}, but limit is ${limit}`]
         : [];
     }),
-    ...sorted(max).flatMap(([name, most]) => {
-      const rule = `maximum ${name} usage per ${type} is ${most}`;
+    ...sorted(max).flatMap(([name, maximum]) => {
+      const rule = `maximum ${name} usage per ${type} is ${maximum}`;
       const [request, limit] = [requests[name], limits[name]];
       if (limit === undefined) return [`${rule}.  No limit is specified`];
-      if (compareQuantities(limit, most) > 0) return [`${rule}, but limit is ${limit}`];
-      return request !== undefined && compareQuantities(request, most) > 0
+      if (compareQuantities(limit, maximum) > 0) return [`${rule}, but limit is ${limit}`];
+      return request !== undefined && compareQuantities(request, maximum) > 0
         ? [`${rule}, but request is ${request}`]
         : [];
     }),
-    ...sorted(maxLimitRequestRatio).flatMap(([name, most]) => {
-      const rule = `${name} max limit to request ratio per ${type} is ${most}`;
-      const [request, limit] = [millis(requests[name]), millis(limits[name])];
+    ...sorted(maxLimitRequestRatio).flatMap(([name, maximum]) => {
+      const rule = `${name} max limit to request ratio per ${type} is ${maximum}`;
+      const [request, limit] = [toMilliUnits(requests[name]), toMilliUnits(limits[name])];
       if (request === 0) return [`${rule}, but no request is specified or request is 0`];
       if (limit === 0) return [`${rule}, but no limit is specified or limit is 0`];
       const ratio = limit / request;
-      return ratio * 1_000 > millis(most) ? [`${rule}, but provided ratio is ${ratio.toFixed(6)}`] : [];
+      return ratio * 1_000 > toMilliUnits(maximum) ? [`${rule}, but provided ratio is ${ratio.toFixed(6)}`] : [];
     }),
   ];
 }
@@ -158,7 +158,7 @@ function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimit
 /**
  * Converts to integer thousandths to avoid rounding errors: in floating point, 0.27 / 0.09 is greater than 3.
  */
-const millis = (quantity: string | undefined) => Math.round(quantityValue(quantity) * 1_000);
+const toMilliUnits = (quantity: string | undefined) => Math.round(quantityValue(quantity) * 1_000);
 
 /** Checks PVCs, which have requests but no limits. */
 function pvcViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
@@ -167,11 +167,11 @@ function pvcViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRan
     .filter(({ type }) => type === 'PersistentVolumeClaim')
     .flatMap(({ type, min, max = {} }) => [
       ...violations({ type, min: min ?? {} }, { requests, limits: {} }),
-      ...sorted(max).flatMap(([name, most]) => {
-        const rule = `maximum ${name} usage per ${type} is ${most}`;
+      ...sorted(max).flatMap(([name, maximum]) => {
+        const rule = `maximum ${name} usage per ${type} is ${maximum}`;
         const request = requests[name];
         if (request === undefined) return [`${rule}.  No request is specified`];
-        return compareQuantities(request, most) > 0 ? [`${rule}, but request is ${request}`] : [];
+        return compareQuantities(request, maximum) > 0 ? [`${rule}, but request is ${request}`] : [];
       }),
     ]);
 }

@@ -19,7 +19,7 @@ import {
   evaluate,
   labelErrors,
   labelPrefix,
-  mayRefuseMore,
+  mayBeStricter,
   type Policy,
   policyOf,
 } from '../pod-security/evaluate.js';
@@ -43,7 +43,7 @@ const templatePaths: Readonly<Record<string, readonly string[]>> = {
  */
 export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const labelsOf = async (namespace: string) =>
+  const getNamespaceLabels = async (namespace: string) =>
     (await lookup.get(namespaceKind, '', namespace))?.metadata.labels;
   return {
     name: 'PodSecurity',
@@ -53,11 +53,11 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
       if (kind === namespaceKind) return validateNamespaceLabels(attributes, lookup);
       const path = templatePaths[`${kind.group}/${kind.kind}`];
       if (kind !== podKind && path === undefined) return;
-      if (kind === podKind ? !isSignificant(attributes) : subresource !== '') return;
+      if (kind === podKind ? !needsCheck(attributes) : subresource !== '') return;
       const template = fieldAt(object, kind === podKind ? [] : (path ?? []));
       if (!isTemplate(template)) return;
       const pod = { metadata: template.metadata ?? {}, spec: template.spec };
-      const labels = await labelsOf(object.metadata.namespace ?? '');
+      const labels = await getNamespaceLabels(object.metadata.namespace ?? '');
       if (scope.annotate !== undefined) {
         const policy = policyOf(labels, 'audit');
         const podViolations = await violations(lookup, policy, pod);
@@ -115,13 +115,13 @@ function fieldAt(object: KubeObject, path: readonly string[]): unknown {
  * Updates are checked only if they change container images, so that pods created before the level became
  * stricter can still be updated.
  */
-function isSignificant({ object, old, subresource }: Attributes): boolean {
+function needsCheck({ object, old, subresource }: Attributes): boolean {
   if (subresource !== '' && subresource !== 'ephemeralcontainers') return false;
-  const images = ({ spec }: Pod) =>
+  const imagesOf = ({ spec }: Pod) =>
     [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].map((list = []) =>
       list.map(({ image }) => image),
     );
-  return old === undefined || !deepEqual(images(object), images(old));
+  return old === undefined || !deepEqual(imagesOf(object), imagesOf(old));
 }
 
 async function validateNamespaceLabels(
@@ -135,7 +135,7 @@ async function validateNamespaceLabels(
   if (errors.length > 0 && (operation === 'CREATE' || !deepEqual(errors, labelErrors(oldLabels))))
     throw statusErrors.invalid(kind, name, errors);
   const policy = policyOf(labels, 'enforce');
-  if (operation === 'CREATE' || !mayRefuseMore(policy, policyOf(oldLabels, 'enforce'))) return;
+  if (operation === 'CREATE' || !mayBeStricter(policy, policyOf(oldLabels, 'enforce'))) return;
   const allPods = await lookup.list<Pod>(podKind, name);
   const pods = allPods.slice(0, existingPodsMax);
   if (pods.length < allPods.length)

@@ -42,9 +42,9 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
   const quotasFor = async ({ kind, object, old, operation, subresource }: Attributes) => {
     if (!kind.namespaced) return [];
     const resized = kind === podKind && subresource === 'resize';
-    const movesScope = () =>
+    const changesScope = () =>
       old !== undefined && !deepEqual(mutableScopeFields(kind, old), mutableScopeFields(kind, object));
-    const isChargedUpdate = resized || (subresource === '' && (isChargedOnUpdate(kind) || movesScope()));
+    const isChargedUpdate = resized || (subresource === '' && (isChargedOnUpdate(kind) || changesScope()));
     if (operation === 'DELETE' || (operation === 'UPDATE' && !isChargedUpdate)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
     const quotas = await lookup.list<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
@@ -125,11 +125,11 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
     (resource) => compareQuantities(newUsage[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
   if (exceededResources.length > 0) {
-    const [requested, usedText, limited] = [increase, used, hard].map((list) =>
+    const [requested, usedText, limitText] = [increase, used, hard].map((list) =>
       formatResources(pick(list, exceededResources)),
     );
     throw refuse(
-      `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${usedText}, limited: ${limited}`,
+      `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${usedText}, limited: ${limitText}`,
     );
   }
   return deepEqual(newUsage, used) ? undefined : newUsage;

@@ -47,7 +47,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       if (podClass === undefined) return;
       const overhead = podClass.overhead?.podFixed;
       if (overhead !== undefined) {
-        if (!isSame(spec.overhead ?? overhead, overhead))
+        if (!resourcesEqual(spec.overhead ?? overhead, overhead))
           throw refuse("pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
         spec.overhead = { ...overhead };
       }
@@ -68,7 +68,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
   };
 }
 
-function isSame(a: Resources, b: Resources): boolean {
+function resourcesEqual(a: Resources, b: Resources): boolean {
   return (
     deepEqual(Object.keys(a).sort(), Object.keys(b).sort()) &&
     Object.entries(a).every(([name, amount]) => compareQuantities(amount, b[name] ?? '') === 0)

@@ -1,7 +1,7 @@
 import {
   apiError,
   type Container,
-  nameDetails,
+  nameFormatMessages,
   type Pod,
   type PodSpec,
   podKind,
@@ -40,7 +40,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       if (name !== defaultAccount || attempt >= defaultAccountTries) break;
       await timers.sleep(defaultAccountWaitMs);
     }
-    const nameErrors = nameDetails('path', name).join(' ');
+    const nameErrors = nameFormatMessages('path', name).join(' ');
     const cause =
       nameErrors === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${nameErrors}]`;
     throw forbiddenError(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
@@ -48,7 +48,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
   const checkEphemeralContainers = async (timers: Timers, pod: Pod) => {
     if (!pod.spec?.serviceAccountName) return;
     const account = await getAccount(timers, pod);
-    const [why] = limitsSecrets(account)
+    const [why] = enforcesMountableSecrets(account)
       ? unlistedInEnvironment('ephemeral container', pod.spec.ephemeralContainers, account)
       : [];
     // Kubernetes returns status 500 for this error.
@@ -65,7 +65,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       spec.serviceAccountName ||= defaultAccount;
       spec.serviceAccount = spec.serviceAccountName;
       const account = await getAccount(scope.world.timers, object);
-      const [why] = limitsSecrets(account) ? unlistedSecrets(spec, account) : [];
+      const [why] = enforcesMountableSecrets(account) ? unlistedSecrets(spec, account) : [];
       if (why !== undefined) throw forbiddenError(object, why);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
         spec.imagePullSecrets = account.imagePullSecrets?.map((secret) => ({ ...secret }));
@@ -86,11 +86,11 @@ function checkMirrorPod(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec)
     throw forbiddenError(pod, 'a mirror pod may not use ServiceAccountToken volume projections');
 }
 
-function limitsSecrets({ metadata }: ServiceAccount): boolean {
+function enforcesMountableSecrets({ metadata }: ServiceAccount): boolean {
   return ['true', 'True', 'TRUE', 't', 'T', '1'].includes(metadata.annotations?.[enforceAnnotation] ?? '');
 }
 
-const notAllowed = ({ metadata }: ServiceAccount, secretType = 'secret') =>
+const notAllowedText = ({ metadata }: ServiceAccount, secretType = 'secret') =>
   `is not allowed because service account ${metadata.name} does not reference that ${secretType}`;
 
 /** Describes the secrets that the pod uses and the account does not list. */
@@ -98,13 +98,13 @@ function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<stri
   const allowedSecrets = new Set(account.secrets?.map(({ name }) => name));
   for (const { secret } of spec.volumes ?? [])
     if (secret && !allowedSecrets.has(secret.secretName))
-      yield `volume with secret.secretName="${secret.secretName ?? ''}" ${notAllowed(account)}`;
+      yield `volume with secret.secretName="${secret.secretName ?? ''}" ${notAllowedText(account)}`;
   yield* unlistedInEnvironment('init container', spec.initContainers, account);
   yield* unlistedInEnvironment('container', spec.containers, account);
   const pulls = new Set(account.imagePullSecrets?.map(({ name }) => name));
   for (const [index, { name = '' }] of (spec.imagePullSecrets ?? []).entries())
     if (!pulls.has(name))
-      yield `imagePullSecrets[${index}].name="${name}" ${notAllowed(account, 'imagePullSecret')}`;
+      yield `imagePullSecrets[${index}].name="${name}" ${notAllowedText(account, 'imagePullSecret')}`;
 }
 
 function* unlistedInEnvironment(
@@ -123,6 +123,6 @@ function* unlistedInEnvironment(
     ];
     for (const { place, secret } of uses)
       if (secret && !allowedSecrets.has(secret.name))
-        yield `${containerType} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowed(account)}`;
+        yield `${containerType} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowedText(account)}`;
   }
 }

@@ -18,14 +18,14 @@ const fieldRef = { apiVersion: 'v1', fieldPath: 'metadata.namespace' };
 export function mountToken(spec: PodSpec, account: ServiceAccount, random: Random): void {
   if ((spec.automountServiceAccountToken ?? account.automountServiceAccountToken) === false) return;
   const { containers = [], initContainers = [] } = spec;
-  const needingMount = [...containers, ...initContainers].filter(
+  const containersWithoutMount = [...containers, ...initContainers].filter(
     ({ volumeMounts = [] }) => !volumeMounts.some((mount) => mount.mountPath === mountPath),
   );
-  if (needingMount.length === 0) return;
+  if (containersWithoutMount.length === 0) return;
   // A sidecar that a webhook has added shares the volume of the other containers.
   const existingVolume = spec.volumes?.find(({ name = '' }) => name.startsWith(namePrefix));
   const name = existingVolume?.name ?? generateName(namePrefix, random);
-  for (const container of needingMount)
+  for (const container of containersWithoutMount)
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }];
   if (existingVolume !== undefined) return;
   const volume: Volume = {

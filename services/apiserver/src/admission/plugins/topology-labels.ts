@@ -10,11 +10,11 @@ export function podTopologyLabels({ authorizer }: PluginDependencies): Admission
     kinds: [podKind],
     admit: ({ scope, operation, subresource, object }) => {
       const { metadata, spec }: Pod = object;
-      const isPlaced = operation === 'CREATE' || subresource === 'binding';
-      if (!isPlaced || !spec?.nodeName || !hasFeature(scope.world, 'PodTopologyLabelsAdmission')) return;
-      const ofNode = authorizer.graph.getNode(spec.nodeName)?.metadata.labels;
+      const mayAssignNode = operation === 'CREATE' || subresource === 'binding';
+      if (!mayAssignNode || !spec?.nodeName || !hasFeature(scope.world, 'PodTopologyLabelsAdmission')) return;
+      const nodeLabels = authorizer.graph.getNode(spec.nodeName)?.metadata.labels;
       for (const key of copiedLabels) {
-        const value = ofNode?.[key];
+        const value = nodeLabels?.[key];
         // By default, an existing pod label is not overwritten, because the selector of the pod's owner may
         // use it. With --kubernetes-version, the node's value always wins.
         const mayWrite =

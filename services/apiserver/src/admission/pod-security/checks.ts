@@ -91,17 +91,17 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
     )
     .map(([key, value]) => `${key}="${value}"`)
     .sort();
-  const isWrong = (type: string | undefined) =>
+  const isForbidden = (type: string | undefined) =>
     type !== undefined && !['RuntimeDefault', 'Localhost'].includes(type);
   const podType = spec.securityContext?.appArmorProfile?.type;
-  const names = violatingContainers(spec, (context) => isWrong(context.appArmorProfile?.type));
+  const names = violatingContainers(spec, (context) => isForbidden(context.appArmorProfile?.type));
   const types = unique(
     [
       podType,
       ...containersOf(spec).map((container) => container.securityContext?.appArmorProfile?.type),
-    ].flatMap((type) => (type !== undefined && isWrong(type) ? [type] : [])),
+    ].flatMap((type) => (type !== undefined && isForbidden(type) ? [type] : [])),
   );
-  const violators = describeViolators(isWrong(podType), names);
+  const violators = describeViolators(isForbidden(podType), names);
   if (violators !== undefined)
     wrong.unshift(`${violators} must not set AppArmor profile type to ${quoted(types)}`);
   if (wrong.length === 0) return undefined;
@@ -124,14 +124,14 @@ const capabilitiesRestricted: Check = (pod) => {
   const { spec } = pod;
   const forbiddenAdditions = (context: SecurityContext) =>
     (context.capabilities?.add ?? []).filter((capability) => capability !== 'NET_BIND_SERVICE');
-  const keeping = violatingContainers(
+  const containersNotDroppingAll = violatingContainers(
     spec,
     (context) => context.capabilities?.drop?.includes('ALL') !== true,
   );
   const containersAddingForbidden = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
   const details: string[] = [];
-  if (keeping.length > 0)
-    details.push(`${describeContainers(keeping)} must set securityContext.capabilities.drop=["ALL"]`);
+  if (containersNotDroppingAll.length > 0)
+    details.push(`${describeContainers(containersNotDroppingAll)} must set securityContext.capabilities.drop=["ALL"]`);
   if (containersAddingForbidden.length > 0) {
     const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
     details.push(

@@ -15,7 +15,7 @@ export interface Policy {
 export const labelPrefix = 'pod-security.kubernetes.io/';
 export type Mode = 'enforce' | 'audit' | 'warn';
 
-const levels: Readonly<Record<string, readonly Check[]>> = {
+const checksByLevel: Readonly<Record<string, readonly Check[]>> = {
   privileged: [],
   baseline: baselineChecks,
   restricted: restrictedChecks,
@@ -28,18 +28,18 @@ type Labels = Readonly<Record<string, string>> | undefined;
  * checks. If the `warn` label is missing, it defaults to the `enforce` level, provided that level is valid.
  */
 export function policyOf(labels: Labels, mode: Mode): Policy {
-  const isEnforced = Object.hasOwn(levels, labels?.[`${labelPrefix}enforce`] ?? '');
+  const hasValidEnforceLevel = Object.hasOwn(checksByLevel, labels?.[`${labelPrefix}enforce`] ?? '');
   const source =
-    mode === 'warn' && isEnforced && labels?.[`${labelPrefix}warn`] === undefined ? 'enforce' : mode;
+    mode === 'warn' && hasValidEnforceLevel && labels?.[`${labelPrefix}warn`] === undefined ? 'enforce' : mode;
   const level = labels?.[`${labelPrefix}${source}`];
   const version =
     labels?.[`${labelPrefix}${mode}-version`] ?? labels?.[`${labelPrefix}${source}-version`] ?? 'latest';
   const effectiveLevel =
-    level === undefined ? 'privileged' : getField(levels, level) === undefined ? 'restricted' : level;
-  return { level: effectiveLevel, version: minorOf(version) === undefined ? 'latest' : version };
+    level === undefined ? 'privileged' : getField(checksByLevel, level) === undefined ? 'restricted' : level;
+  return { level: effectiveLevel, version: parseMinor(version) === undefined ? 'latest' : version };
 }
 
-function minorOf(version: string): number | undefined {
+function parseMinor(version: string): number | undefined {
   if (version === 'latest') return Number.POSITIVE_INFINITY;
   const match = /^v1\.(0|[1-9]\d{0,17})$/.exec(version);
   return match === null ? undefined : Number(match[1]);
@@ -50,7 +50,7 @@ export function labelErrors(labels: Labels): FieldError[] {
     const level = labels?.[`${labelPrefix}${mode}`];
     const version = labels?.[`${labelPrefix}${mode}-version`];
     return [
-      ...(level === undefined || getField(levels, level) !== undefined
+      ...(level === undefined || getField(checksByLevel, level) !== undefined
         ? []
         : [
             fieldErrors.invalid(
@@ -59,7 +59,7 @@ export function labelErrors(labels: Labels): FieldError[] {
               'must be one of privileged, baseline, restricted',
             ),
           ]),
-      ...(version === undefined || minorOf(version) !== undefined
+      ...(version === undefined || parseMinor(version) !== undefined
         ? []
         : [
             fieldErrors.invalid(
@@ -78,8 +78,8 @@ export function evaluate(
   pod: { readonly metadata: Partial<ObjectMeta>; readonly spec: PodSpec },
   latestMinor: number,
 ): Violation[] {
-  const minor = policy.version === 'latest' ? latestMinor : (minorOf(policy.version) ?? latestMinor);
-  return (levels[policy.level] ?? restrictedChecks).flatMap((check) => {
+  const minor = policy.version === 'latest' ? latestMinor : (parseMinor(policy.version) ?? latestMinor);
+  return (checksByLevel[policy.level] ?? restrictedChecks).flatMap((check) => {
     const violation = check({ ...pod, minor });
     return violation === undefined ? [] : [violation];
   });
@@ -93,10 +93,10 @@ export function describeViolations(verb: string, { level, version }: Policy, vio
   return `${verb} PodSecurity "${level}:${version}": ${list.join(', ')}`;
 }
 
-const order = ['privileged', 'baseline', 'restricted'];
+const levelsByStrictness = ['privileged', 'baseline', 'restricted'];
 
 /** Whether the new policy may reject pods that the old one allowed. */
-export function mayRefuseMore(newPolicy: Policy, oldPolicy: Policy): boolean {
-  const [newRank, oldRank] = [order.indexOf(newPolicy.level), order.indexOf(oldPolicy.level)];
+export function mayBeStricter(newPolicy: Policy, oldPolicy: Policy): boolean {
+  const [newRank, oldRank] = [levelsByStrictness.indexOf(newPolicy.level), levelsByStrictness.indexOf(oldPolicy.level)];
   return newRank > oldRank || (newRank > 0 && newPolicy.version !== oldPolicy.version);
 }

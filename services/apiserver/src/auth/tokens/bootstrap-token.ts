@@ -18,9 +18,9 @@ export function bootstrapTokenVerifier(dependencies: {
   readonly lookUp: LookUp;
 }): TokenVerifier {
   return async (token, audiences) => {
-    const [, id = '', secret = ''] = tokenPattern.exec(token) ?? [];
-    if (id === '') return undefined;
-    const secretObject = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${id}`)) as
+    const [, tokenId = '', secret = ''] = tokenPattern.exec(token) ?? [];
+    if (tokenId === '') return undefined;
+    const secretObject = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${tokenId}`)) as
       | Secret
       | undefined;
     const readField = (key: string) => Buffer.from(secretObject?.data?.[key] ?? '', 'base64').toString();
@@ -28,7 +28,7 @@ export function bootstrapTokenVerifier(dependencies: {
       secretObject === undefined ||
       secretObject.metadata.deletionTimestamp !== undefined ||
       secretObject.type !== 'bootstrap.kubernetes.io/token' ||
-      readField('token-id') !== id ||
+      readField('token-id') !== tokenId ||
       !constantTimeEqual(readField('token-secret'), secret)
     )
       return invalidToken('there is no such bootstrap token');
@@ -44,7 +44,7 @@ export function bootstrapTokenVerifier(dependencies: {
     if (extraGroups.some((group) => !groupPattern.test(group)))
       return invalidToken('the bootstrap token names groups that are not of bootstrappers');
     const groups = [...new Set([defaultGroup, ...extraGroups, 'system:authenticated'])];
-    return { isValid: true, user: { name: `system:bootstrap:${id}`, groups }, audiences };
+    return { isValid: true, user: { name: `system:bootstrap:${tokenId}`, groups }, audiences };
   };
 }
 

@@ -46,13 +46,13 @@ export function defaultTokenConfig(keys = serviceAccountKeys(generateSigningKeyP
 export class Tokens implements TokenAuthenticator {
   readonly config: TokenConfig;
   readonly lookUp: LookUp;
-  readonly #kinds;
+  readonly #verifiers;
 
   constructor(world: Pick<World, 'clock'>, storage: Storage, config: TokenConfig) {
     this.config = config;
-    this.lookUp = lookUpIn(storage);
+    this.lookUp = createLookUp(storage);
     const { lookUp } = this;
-    this.#kinds = [
+    this.#verifiers = [
       staticTokens(config.staticTokens),
       serviceAccountTokens({ world, issuer: config.issuer, keys: config.keys, lookUp }),
       bootstrapTokenVerifier({ world, lookUp }),
@@ -60,8 +60,8 @@ export class Tokens implements TokenAuthenticator {
   }
 
   async authenticate(token: string, audiences = this.config.audiences) {
-    for (const kind of this.#kinds) {
-      const verdict = await kind(token, audiences);
+    for (const verify of this.#verifiers) {
+      const verdict = await verify(token, audiences);
       if (verdict !== undefined) return verdict;
     }
     return invalidToken('invalid bearer token');
@@ -90,7 +90,7 @@ export class Tokens implements TokenAuthenticator {
 }
 
 /** Looks for an object in the cache, and then in the store, because the cache may not contain it yet. */
-function lookUpIn(storage: Storage): LookUp {
+function createLookUp(storage: Storage): LookUp {
   return async (kind, namespace, name) => {
     const cache = storage.cache(kind);
     const cached = cache.loaded ? cache.get(objectKeyText(kind, namespace, name))?.object : undefined;

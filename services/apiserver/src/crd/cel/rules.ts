@@ -7,7 +7,7 @@ import {
   isObject,
   isUnchangedValue,
   itemsOf,
-  oldItem,
+  findOldItem,
   propertiesOf,
   propertyOf,
   resolveFieldPath,
@@ -30,7 +30,7 @@ import {
   type Value,
 } from '@kubelab/api/cel';
 import { childOccurrencesMax, RuleCosts } from './rule-costs.js';
-import { itemName, propertyName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
+import { itemTypeName, propertyName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
 
 /** Kubernetes' cost limits for one rule and for all rules of an object. */
 const ruleCostMax = 1_000_000;
@@ -43,7 +43,7 @@ type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
 interface CompiledRule {
   readonly rule: Rule;
   readonly program: CelProgram;
-  readonly message: CelProgram | undefined;
+  readonly messageProgram: CelProgram | undefined;
   readonly usesOldSelf: boolean;
   /** Relative to the field with the rule. */
   readonly fieldPath: string;
@@ -112,7 +112,7 @@ interface SchemaLocation {
    * The path of the outermost list without keys around the schema. Its items cannot be correlated with the
    * old object, so they have no `oldSelf`.
    */
-  readonly keylessList?: string | undefined;
+  readonly keylessListPath?: string | undefined;
 }
 
 /**
@@ -145,7 +145,7 @@ class Compiler {
 
   compileNode(schema: Schema, location: SchemaLocation): RuleNode | undefined {
     if (!this.#schemasWithRules.has(schema)) return undefined;
-    const { path, name: typeName, keylessList } = location;
+    const { path, name: typeName, keylessListPath } = location;
     const occurrencesMax = childOccurrencesMax(schema, location.occurrencesMax);
     const properties = new Map<string, RuleNode>();
     for (const [name, property] of propertiesOf(schema)) {
@@ -154,7 +154,7 @@ class Compiler {
         name: propertyName(typeName, name),
         occurrencesMax,
         isResource: isEmbedded(property),
-        keylessList,
+        keylessListPath,
       });
       if (child !== undefined) properties.set(name, child);
     }
@@ -165,10 +165,10 @@ class Compiler {
         ? undefined
         : this.compileNode(items, {
             path: `${path}.items`,
-            name: itemName(typeName),
+            name: itemTypeName(typeName),
             occurrencesMax,
             isResource: isEmbedded(items),
-            keylessList: keylessList ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
+            keylessListPath: keylessListPath ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
           });
     const additionalNode =
       additionalSchema === undefined
@@ -178,7 +178,7 @@ class Compiler {
             name: valueName(typeName),
             occurrencesMax,
             isResource: isEmbedded(additionalSchema),
-            keylessList,
+            keylessListPath,
           });
     const validations = schema['x-kubernetes-validations'] ?? [];
     this.ruleCount += validations.length;
@@ -225,12 +225,12 @@ class Compiler {
     };
     const program = compile('rule');
     if (program === undefined) return [];
-    const message = rule.messageExpression ? compile('messageExpression') : undefined;
+    const messageProgram = rule.messageExpression ? compile('messageExpression') : undefined;
     const usesOldSelf = program.variables.has('oldSelf');
     this.errors.push(...oldSelfErrors(rule, location, usesOldSelf));
     if (this.errors.length > errorCount) return [];
     const target = resolveFieldPath(schema, rule.fieldPath ?? '');
-    return [{ rule, program, message, usesOldSelf, fieldPath: 'path' in target ? target.path : '' }];
+    return [{ rule, program, messageProgram, usesOldSelf, fieldPath: 'path' in target ? target.path : '' }];
   }
 
   #compile(
@@ -260,11 +260,11 @@ class Compiler {
 
 function oldSelfErrors(
   { rule, optionalOldSelf }: Rule,
-  { path, keylessList }: SchemaLocation,
+  { path, keylessListPath }: SchemaLocation,
   usesOldSelf: boolean,
 ): FieldError[] {
-  if (usesOldSelf && keylessList !== undefined) {
-    const why = `oldSelf cannot be used on the uncorrelatable portion of the schema within ${keylessList}`;
+  if (usesOldSelf && keylessListPath !== undefined) {
+    const why = `oldSelf cannot be used on the uncorrelatable portion of the schema within ${keylessListPath}`;
     return [fieldErrors.invalid(`${path}.rule`, rule, why)];
   }
   if (usesOldSelf || optionalOldSelf === undefined) return [];
@@ -334,16 +334,16 @@ class RuleEvaluator {
       for (const [index, item] of value.entries())
         this.validateNode(node.items, {
           value: item,
-          old: oldItem(node.schema, old, item),
+          old: findOldItem(node.schema, old, item),
           path: `${path}[${index}]`,
           parent,
         });
     if (!isObject(value)) return;
     for (const [name, item] of Object.entries(value)) {
-      const isEntry = propertyOf(node.schema, name) === undefined;
-      const child = isEntry ? node.additional : node.properties.get(name);
+      const isMapEntry = propertyOf(node.schema, name) === undefined;
+      const child = isMapEntry ? node.additional : node.properties.get(name);
       if (child === undefined) continue;
-      const childPath = isEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
+      const childPath = isMapEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
       this.validateNode(child, {
         value: item,
         old: isObject(old) ? getField(old, name) : undefined,
@@ -362,9 +362,9 @@ class RuleEvaluator {
     for (const compiledRule of rules) {
       if (this.#stopped) return;
       const { rule, usesOldSelf } = compiledRule;
-      const optional = rule.optionalOldSelf === true;
-      if (usesOldSelf && old === undefined && !optional) continue;
-      const context = { self, oldSelf: optional ? new Optional(oldSelf) : oldSelf };
+      const isOldSelfOptional = rule.optionalOldSelf === true;
+      if (usesOldSelf && old === undefined && !isOldSelfOptional) continue;
+      const context = { self, oldSelf: isOldSelfOptional ? new Optional(oldSelf) : oldSelf };
       this.#evaluateRule(compiledRule, context, schema.type ?? '', position);
     }
   }
@@ -394,7 +394,7 @@ class RuleEvaluator {
       return;
     }
     const detail =
-      this.#message(compiledRule, context) ??
+      this.#evaluateMessage(compiledRule, context) ??
       ((rule.message ?? '').trim() === '' ? `failed rule: ${rule.rule.trim()}` : (rule.message ?? '').trim());
     const location = [path, fieldPath].filter((part) => part !== '').join('.');
     const error = createFieldError(rule.reason, location === '' ? '<nil>' : location, typeName, detail);
@@ -406,10 +406,10 @@ class RuleEvaluator {
    * Returns undefined if the expression fails or its result is not a valid message. The
    * rule's fixed message is used then.
    */
-  #message({ message }: CompiledRule, context: RuleVariables): string | undefined {
-    if (message === undefined) return undefined;
+  #evaluateMessage({ messageProgram }: CompiledRule, context: RuleVariables): string | undefined {
+    if (messageProgram === undefined) return undefined;
     try {
-      const text = String(this.#evaluate(message, context)).trim();
+      const text = String(this.#evaluate(messageProgram, context)).trim();
       const isValid = text !== '' && !text.includes('\n') && Buffer.byteLength(text) <= messageBytesMax;
       return isValid ? text : undefined;
     } catch (error) {

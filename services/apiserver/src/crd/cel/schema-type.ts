@@ -45,19 +45,19 @@ export class SchemaTypes {
   /** Returns undefined for schemas without a type. Like in Kubernetes, rules cannot use their values. */
   typeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     if (this.#cache.has(schema)) return this.#cache.get(schema);
-    const type = this.#nullableOf(schema, isResource, typeName);
+    const type = this.#nullableTypeOf(schema, isResource, typeName);
     this.#cache.set(schema, type);
     return type;
   }
 
-  #nullableOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
+  #nullableTypeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     if (isIntOrString(schema)) return { type: { ...types.dyn, sizeMax: requestBytesMax - 2 }, bytesMin: 1 };
-    const baseType = this.#ofType(schema, isResource, typeName);
+    const baseType = this.#baseTypeOf(schema, isResource, typeName);
     if (baseType === undefined || schema.nullable !== true) return baseType;
     return { ...baseType, type: { ...baseType.type, isNullable: true } };
   }
 
-  #ofType(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
+  #baseTypeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     switch (schema.type) {
       case 'boolean':
         return { type: types.bool, bytesMin: 4 };
@@ -69,7 +69,7 @@ export class SchemaTypes {
         return stringTypeOf(schema);
       case 'array': {
         const items = itemsOf(schema);
-        const item = items === undefined ? undefined : this.typeOf(items, isEmbedded(items), itemName(typeName));
+        const item = items === undefined ? undefined : this.typeOf(items, isEmbedded(items), itemTypeName(typeName));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
         const listKeys =
@@ -77,13 +77,13 @@ export class SchemaTypes {
         return { type: { ...listOf(item.type), sizeMax, listKeys }, bytesMin: 2 };
       }
       case 'object':
-        return this.#ofObject(schema, isResource, typeName);
+        return this.#objectTypeOf(schema, isResource, typeName);
       default:
         return undefined;
     }
   }
 
-  #ofObject(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
+  #objectTypeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     const valueSchema = additionalPropertiesOf(schema);
     if (valueSchema !== undefined) {
       const value = this.typeOf(valueSchema, isEmbedded(valueSchema), valueName(typeName));
@@ -111,7 +111,7 @@ export class SchemaTypes {
   }
 }
 
-export const itemName = (list: string) => `${list}.@idx`;
+export const itemTypeName = (list: string) => `${list}.@idx`;
 export const valueName = (map: string) => `${map}.@elem`;
 export const propertyName = (object: string, property: string) => `${object}.${property}`;
 
@@ -122,8 +122,8 @@ function stringTypeOf({ format = '', maxLength, enum: values = [] }: Schema): Sc
     return { type: { ...type, sizeMax: (format === 'byte' ? maxLength : undefined) ?? sizeMax }, bytesMin };
   }
   // maxLength counts characters, which have up to four bytes.
-  const longest = Math.max(0, ...values.map((value) => Buffer.byteLength(String(value))));
-  const sizeMax = maxLength !== undefined ? maxLength * 4 : values.length > 0 ? longest : requestBytesMax - 2;
+  const longestEnumBytes = Math.max(0, ...values.map((value) => Buffer.byteLength(String(value))));
+  const sizeMax = maxLength !== undefined ? maxLength * 4 : values.length > 0 ? longestEnumBytes : requestBytesMax - 2;
   return { type: { ...types.string, sizeMax }, bytesMin: 2 };
 }
 

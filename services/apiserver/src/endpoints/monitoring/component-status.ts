@@ -32,7 +32,7 @@ interface ComponentStatus extends KubeObject {
   }[];
 }
 
-const leaders = ['controller-manager', 'scheduler'];
+const electedComponents = ['controller-manager', 'scheduler'];
 const columns = [
   nameColumn,
   column<ComponentStatus>('Status', ({ conditions }) =>
@@ -49,10 +49,10 @@ export async function serveComponentStatuses(
   form: AcceptedForm,
 ): Promise<ApiReply> {
   const allStatuses = await Promise.all([
-    ...leaders.map((name) => leaderStatus(dependencies, name)),
+    ...electedComponents.map((name) => checkLeaderLease(dependencies, name)),
     checkEtcd(dependencies.storage),
   ]);
-  const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
+  const labelSelector = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const matchingStatuses = allStatuses.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
   if (matchingStatuses.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
   if (form.form === 'table') {
@@ -66,7 +66,7 @@ export async function serveComponentStatuses(
   }
   const [first] = matchingStatuses;
   if (info.name !== '' && first !== undefined) return reply(call, 200, first, form);
-  const items = matchingStatuses.filter(({ metadata }) => matchesAll(labels, metadata.labels ?? {}));
+  const items = matchingStatuses.filter(({ metadata }) => matchesAll(labelSelector, metadata.labels ?? {}));
   const list = { kind: componentStatusKind.listKind, apiVersion: 'v1', metadata: {}, items };
   return reply(call, 200, list, jsonForm);
 }
@@ -84,7 +84,7 @@ function status(name: string, message: string, error?: string): ComponentStatus 
   };
 }
 
-async function leaderStatus(
+async function checkLeaderLease(
   { world, storage }: { readonly world: World; readonly storage: Storage },
   name: string,
 ): Promise<ComponentStatus> {
@@ -92,9 +92,9 @@ async function leaderStatus(
     const lease = (await storage.get(leaseKind, 'kube-system', `kube-${name}`)) as Lease | undefined;
     const { holderIdentity = '', renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
     if (holderIdentity === '' || renewTime === undefined) return status(name, '', 'nobody leads');
-    const lateMs = world.clock.nowMs() - Date.parse(renewTime) - leaseDurationSeconds * 1000;
-    if (lateMs > 0)
-      return status(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(lateMs / 1000)} s ago`);
+    const expiredForMs = world.clock.nowMs() - Date.parse(renewTime) - leaseDurationSeconds * 1000;
+    if (expiredForMs > 0)
+      return status(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(expiredForMs / 1000)} s ago`);
     return status(name, 'ok');
   } catch (error) {
     return errorStatus(name, error);

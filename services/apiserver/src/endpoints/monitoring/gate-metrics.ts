@@ -54,7 +54,7 @@ export class AccessMetrics {
 }
 
 function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionObserver {
-  const ofStep = ['type', 'operation', 'rejected'];
+  const stepLabels = ['type', 'operation', 'rejected'];
   const durationHistogram = (part: string, labels: readonly string[], buckets = admissionBuckets) =>
     metrics.histogram(
       `apiserver_admission_${part}_admission_duration_seconds`,
@@ -62,16 +62,16 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
       labels,
       buckets,
     );
-  const plugins = durationHistogram('controller', ['name', ...ofStep]);
-  const phases = durationHistogram('step', ofStep);
-  const webhooks = durationHistogram('webhook', ['name', ...ofStep], [...admissionBuckets, 10, 25]);
+  const plugins = durationHistogram('controller', ['name', ...stepLabels]);
+  const phases = durationHistogram('step', stepLabels);
+  const webhooks = durationHistogram('webhook', ['name', ...stepLabels], [...admissionBuckets, 10, 25]);
   const checkPrefix = 'apiserver_validating_admission_policy_check';
-  const ofCheck = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
-  const checkCounter = metrics.counter(`${checkPrefix}_total`, 'Failed validations of policies.', ofCheck);
+  const checkLabels = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
+  const checkCounter = metrics.counter(`${checkPrefix}_total`, 'Failed validations of policies.', checkLabels);
   const checkDurations = metrics.histogram(
     `${checkPrefix}_duration_seconds`,
     'Time of policies with a failed validation.',
-    ofCheck,
+    checkLabels,
     policyBuckets,
   );
   return {

@@ -11,7 +11,7 @@ interface HealthCheck {
 }
 
 export interface HealthChecks {
-  readonly live: readonly HealthCheck[];
+  readonly liveness: readonly HealthCheck[];
   readonly readiness: readonly HealthCheck[];
   /** The results so far, for /metrics/slis (KEP-3466). */
   readonly results: Metrics;
@@ -26,22 +26,22 @@ export function createHealthChecks(readinessProbes: Readonly<Record<string, () =
   const readinessChecks = Object.entries(readinessProbes).map(([name, passes]) => ({ name, passes }));
   const results = new Metrics();
   const labels = ['name', 'type'];
-  const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
+  const lastResultGauge = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
   const runCounter = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
   return {
-    live: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
+    liveness: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
     readiness: [alwaysPassing('ping'), ...readinessChecks],
     results,
     run: ({ name, passes }, type) => {
       const passed = passes();
-      latest.set({ name, type }, Number(passed));
+      lastResultGauge.set({ name, type }, Number(passed));
       runCounter.add({ name, type, status: passed ? 'success' : 'error' });
       return passed;
     },
   };
 }
 
-export function isHealth(info: RequestInfo): boolean {
+export function isHealthRequest(info: RequestInfo): boolean {
   return !info.resource && /^\/(healthz|livez|readyz)(\/|$)/.test(info.path);
 }
 
@@ -56,7 +56,7 @@ export function serveHealth(checks: HealthChecks, call: ApiCall, path: string): 
     });
   const [endpoint = '', ...checkPath] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
-  const endpointChecks = endpoint === 'readyz' ? checks.readiness : checks.live;
+  const endpointChecks = endpoint === 'readyz' ? checks.readiness : checks.liveness;
   if (checkPath.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
   const excludedNames = call.query.exclude ?? [];
   const failedChecks: HealthCheck[] = [];

@@ -34,7 +34,7 @@ const requestMsMax = 3_000;
 /** Maximum number of kubelets that are queried concurrently. */
 const requestsMax = 32;
 
-function kind(version: string, name: string, resource: string, namespaced: boolean): KindInfo {
+function defineKind(version: string, name: string, resource: string, namespaced: boolean): KindInfo {
   return {
     group,
     version,
@@ -85,7 +85,7 @@ export class MetricsApi {
     this.groupVersions = versions.map((version) => ({
       group,
       version,
-      kinds: [kind(version, 'NodeMetrics', 'nodes', false), kind(version, 'PodMetrics', 'pods', true)],
+      kinds: [defineKind(version, 'NodeMetrics', 'nodes', false), defineKind(version, 'PodMetrics', 'pods', true)],
     }));
   }
 
@@ -99,9 +99,9 @@ export class MetricsApi {
     const served = this.groupVersions.find(({ version }) => version === info.version);
     const metricsKind = served?.kinds.find(({ resource }) => resource === info.resourceName);
     if (metricsKind === undefined || !metricsKind.verbs.includes(info.verb)) return undefined;
-    const isPods = metricsKind.kind === 'PodMetrics';
+    const isPodMetrics = metricsKind.kind === 'PodMetrics';
     const reports = await this.#collectReports(apiObjects);
-    const allMetrics = isPods ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
+    const allMetrics = isPodMetrics ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
     const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
     const apiVersion = `${group}/${info.version}`;
     const items = allMetrics
@@ -114,8 +114,8 @@ export class MetricsApi {
       return reply(call, 200, { kind: metricsKind.listKind, apiVersion, metadata: {}, items }, jsonForm);
     const [item] = items;
     if (item !== undefined) return reply(call, 200, item, jsonForm);
-    const resource = isPods ? 'podmetrics' : 'nodemetrics';
-    const fullName = isPods ? `${info.namespace}/${info.name}` : info.name;
+    const resource = isPodMetrics ? 'podmetrics' : 'nodemetrics';
+    const fullName = isPodMetrics ? `${info.namespace}/${info.name}` : info.name;
     throw apiError('NotFound', `${resource}.${group} "${fullName}" not found`);
   }
 
@@ -219,19 +219,19 @@ function readReport(value: unknown): UsageReport | undefined {
   if (!isObject(value) || typeof value.timeMs !== 'number' || typeof value.windowMs !== 'number')
     return undefined;
   const nodes = new Map<string, Usage>();
-  for (const node of listOf(value.nodes)) {
+  for (const node of objectsIn(value.nodes)) {
     const usage = usageOf(node);
     if (usage !== undefined) nodes.set(usage.name, usage);
   }
   const pods = new Map<string, (Usage & { readonly name: string })[]>();
-  for (const pod of listOf(value.pods)) {
-    const containers = listOf(pod.containers).flatMap((container) => usageOf(container) ?? []);
+  for (const pod of objectsIn(value.pods)) {
+    const containers = objectsIn(pod.containers).flatMap((container) => usageOf(container) ?? []);
     pods.set(`${String(pod.namespace)}/${String(pod.name)}`, containers);
   }
   return { timeMs: value.timeMs, windowMs: value.windowMs, nodes, pods };
 }
 
-function listOf(value: unknown): Record<string, unknown>[] {
+function objectsIn(value: unknown): Record<string, unknown>[] {
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 

@@ -30,7 +30,7 @@ interface MeasuredRequest {
   readonly info: RequestInfo;
   /** Undefined if the resource does not exist. */
   readonly kind: KindInfo | undefined;
-  readonly long: boolean;
+  readonly isLongRunning: boolean;
 }
 
 /**
@@ -86,14 +86,14 @@ export class ApiMetrics {
 
   recordRequest(request: MeasuredRequest, { code, body }: ApiReply, seconds: number): void {
     const labels = labelsOf(request);
-    if (!request.long) this.#durations.observe(labels, seconds);
+    if (!request.isLongRunning) this.#durations.observe(labels, seconds);
     if (request.call.method === 'GET' && body instanceof Uint8Array)
       this.#sizes.observe(labels, body.byteLength);
     this.#requestCounter.add(Object.assign(labels, { code: String(code) }));
   }
 
   /** Passes a streamed list through, and records its total size at the end. */
-  async *measured(request: MeasuredRequest, body: AsyncIterable<StreamChunk>): AsyncGenerator<StreamChunk> {
+  async *measureStreamedList(request: MeasuredRequest, body: AsyncIterable<StreamChunk>): AsyncGenerator<StreamChunk> {
     let size = 0;
     for await (const chunk of body) {
       size += chunk.bytes.byteLength;
@@ -194,8 +194,8 @@ export function meteredStore(store: Store, world: Pick<World, 'clock'>, metrics:
 const verbs: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', deletecollection: 'DELETE' };
 const labeledPathPattern = /^\/(healthz|livez|readyz|version)\b/;
 
-function verbOf({ call, info, long }: MeasuredRequest): string {
-  if (long && info.verb !== 'watch') return 'CONNECT';
+function verbOf({ call, info, isLongRunning }: MeasuredRequest): string {
+  if (isLongRunning && info.verb !== 'watch') return 'CONNECT';
   if (call.headers['content-type']?.startsWith('application/apply-patch') === true) return 'APPLY';
   return verbs[info.verb] ?? info.verb.toUpperCase();
 }

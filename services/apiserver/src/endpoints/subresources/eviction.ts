@@ -21,7 +21,7 @@ import { checkDeletePreconditions, type ObjectRef } from '../../objects/precondi
 import type { ApiReply } from '../../request/contract.js';
 import type { DeleteOptions } from '../../request/delete-options.js';
 import { Lookup } from '../../storage/lookup.js';
-import { optionalBody, reply } from '../negotiate.js';
+import { parseOptionalBody, reply } from '../negotiate.js';
 import { parseDeleteOptions, type ObjectCall } from '../objects.js';
 
 /** Maximum of evictions per budget that the disruption controller has not processed yet. */
@@ -36,7 +36,7 @@ const causeReason = 'DisruptionBudget';
  */
 export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const { apiObjects, namespace, name } = request;
-  const sent = optionalBody(request.call);
+  const sent = parseOptionalBody(request.call);
   const { object: eviction } = decodeAs(
     evictionSchema,
     sent,
@@ -59,8 +59,8 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const evictionRequest = { ...request, scope: { ...scope, dryRun } };
   const unchargedBudget = await chargeBudget(evictionRequest, pod);
   const { resourceVersion } = pod.metadata;
-  const isPinned = unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
-  const pinnedOptions = isPinned
+  const pinsResourceVersion = unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
+  const pinnedOptions = pinsResourceVersion
     ? { ...options, preconditions: { ...options.preconditions, resourceVersion } }
     : options;
   try {
@@ -72,8 +72,8 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   } catch (error) {
     // The pod may have become ready. So turn the conflict into 429: clients such as `kubectl drain` repeat a
     // request after 429 only.
-    throw isPinned && error instanceof ApiError && error.reason === 'Conflict'
-      ? notProcessed(unchargedBudget)
+    throw pinsResourceVersion && error instanceof ApiError && error.reason === 'Conflict'
+      ? staleBudgetError(unchargedBudget)
       : error;
   }
   const success = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
@@ -172,7 +172,7 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
 function consumeDisruption(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
   const { metadata, status } = budget;
   const { disruptionsAllowed = 0, disruptedPods = {}, observedGeneration = 0 } = status ?? {};
-  if (observedGeneration < (metadata.generation ?? 0)) throw notProcessed(budget);
+  if (observedGeneration < (metadata.generation ?? 0)) throw staleBudgetError(budget);
   if (disruptionsAllowed < 0)
     throw statusErrors.forbidden(disruptionBudgetKind, metadata.name, 'pdb disruptions allowed is negative');
   if (Object.keys(disruptedPods).length > disruptedPodsMax)
@@ -203,7 +203,7 @@ function consumeDisruption(budget: PodDisruptionBudget, pod: string, nowMs: numb
   status.conditions = withCondition(status.conditions, usedUp, nowMs);
 }
 
-function notProcessed({ metadata }: PodDisruptionBudget): Error {
+function staleBudgetError({ metadata }: PodDisruptionBudget): Error {
   return budgetError(
     `The disruption budget ${metadata.name} is still being processed by the server.`,
     retryAfterSeconds,

@@ -43,7 +43,7 @@ export const resizeAspect: Aspect = {
     const oldSpec = (old as Pod).spec;
     const requestedSpec = (sent as Pod).spec;
     if (oldSpec === undefined || requestedSpec === undefined) return old;
-    const errors = orderErrors(oldSpec, requestedSpec);
+    const errors = containerListErrors(oldSpec, requestedSpec);
     if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
     const updatedPod = deepClone(old) as Pod;
     const spec: PodSpec = { ...oldSpec, containers: resized(oldSpec.containers, requestedSpec.containers) };
@@ -57,7 +57,7 @@ export const resizeAspect: Aspect = {
   },
 };
 
-function orderErrors(oldSpec: PodSpec, requestedSpec: PodSpec): FieldError[] {
+function containerListErrors(oldSpec: PodSpec, requestedSpec: PodSpec): FieldError[] {
   return (['containers', 'initContainers'] as const).flatMap((list) => {
     const [old = [], sent = []] = [oldSpec[list], requestedSpec[list]];
     if (old.length !== sent.length)

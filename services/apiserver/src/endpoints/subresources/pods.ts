@@ -109,7 +109,7 @@ function bindingConflict({ metadata, spec }: Pod): string | undefined {
 }
 
 const logParameters = ['sinceSeconds', 'sinceTime', 'tailLines', 'limitBytes'] as const;
-const logSwitches = ['follow', 'previous', 'timestamps'] as const;
+const booleanLogParameters = ['follow', 'previous', 'timestamps'] as const;
 
 /**
  * Rejects invalid log options before the kubelet is called, with the same errors as Kubernetes' PodLogOptions
@@ -118,11 +118,11 @@ const logSwitches = ['follow', 'previous', 'timestamps'] as const;
 function checkLogOptions({ call, name }: ObjectCall): void {
   const errors: FieldError[] = [];
   const queryValue = (field: string): string => call.query[field]?.[0] ?? '';
-  const checkMinimum = (field: string, least: number, text: string) => {
+  const checkMinimum = (field: string, minimum: number, text: string) => {
     const rawValue = queryValue(field);
     if (rawValue === '') return;
     if (!/^-?\d+$/.test(rawValue)) throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
-    if (Number(rawValue) < least) errors.push(fieldErrors.invalid(field, Number(rawValue), text));
+    if (Number(rawValue) < minimum) errors.push(fieldErrors.invalid(field, Number(rawValue), text));
   };
   checkMinimum('tailLines', 0, 'must be greater than or equal to 0');
   checkMinimum('limitBytes', 1, 'must be greater than 0');
@@ -145,16 +145,16 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   const options: Record<string, string> = {};
   for (const parameter of logParameters)
     if (call.query[parameter]?.[0] !== undefined) options[parameter] = call.query[parameter][0];
-  for (const parameter of logSwitches) if (readBoolean(call.query, parameter)) options[parameter] = 'true';
+  for (const parameter of booleanLogParameters) if (readBoolean(call.query, parameter)) options[parameter] = 'true';
   const kubelet = await dialKubelet(request, pod, context, tls);
-  const iterator = kubelet.logs({ container, ...kubeletPodRef(pod) }, options)[Symbol.asyncIterator]();
+  const iterator = kubelet.streamLogs({ container, ...kubeletPodRef(pod) }, options)[Symbol.asyncIterator]();
   try {
     // The first message only confirms that the container and its log exist.
     const firstMessage = await iterator.next();
     if (firstMessage.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
   } catch (error) {
     kubelet.close();
-    throw logError(error, nodeName);
+    throw toLogApiError(error, nodeName);
   }
   const readChunks = async function* (): AsyncGenerator<StreamChunk> {
     try {
@@ -183,20 +183,20 @@ export function resolveContainerName(pod: Pod, requestedName: string | undefined
   const namesOf = (containers: readonly { readonly name: string }[] | undefined) =>
     (containers ?? []).map((container) => container.name);
   const { containers, initContainers, ephemeralContainers } = pod.spec ?? {};
-  const main = namesOf(containers);
-  const [init, ephemeralNames] = [namesOf(initContainers), namesOf(ephemeralContainers)];
+  const regularNames = namesOf(containers);
+  const [initNames, ephemeralNames] = [namesOf(initContainers), namesOf(ephemeralContainers)];
   const { name } = pod.metadata;
   if (requestedName !== undefined && requestedName !== '') {
-    if ([...main, ...init, ...ephemeralNames].includes(requestedName)) return requestedName;
+    if ([...regularNames, ...initNames, ...ephemeralNames].includes(requestedName)) return requestedName;
     throw statusErrors.badRequest(`container ${requestedName} is not valid for pod ${name}`);
   }
-  const [only] = main;
-  if (only !== undefined && main.length === 1) return only;
+  const [firstName] = regularNames;
+  if (firstName !== undefined && regularNames.length === 1) return firstName;
   const choicesText = (sort: string, list: readonly string[]) =>
     list.length === 0 ? '' : ` or one of the ${sort} containers: [${list.join(' ')}]`;
   throw statusErrors.badRequest(
-    `a container name must be specified for pod ${name}, choose one of: [${main.join(' ')}]` +
-      choicesText('init', init) +
+    `a container name must be specified for pod ${name}, choose one of: [${regularNames.join(' ')}]` +
+      choicesText('init', initNames) +
       choicesText('ephemeral', ephemeralNames),
   );
 }
@@ -214,7 +214,7 @@ export async function dialKubelet(
   return openKubelet(node, { context, tls, call });
 }
 
-function logError(error: unknown, nodeName: string): unknown {
+function toLogApiError(error: unknown, nodeName: string): unknown {
   if (!(error instanceof WireError)) return error;
   switch (error.code) {
     case 'invalidArgument':

@@ -12,7 +12,7 @@ import {
 } from '@kubelab/api';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { kubeletAddress, openKubelet, kubeletPodRef } from '../../kubelets/open.js';
+import { requireKubeletAddress, openKubelet, kubeletPodRef } from '../../kubelets/open.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import { searchOf, splitProxyPath } from '../../request/request-info.js';
 import { type ProxyTarget, proxyHttp } from '../../streaming/http-proxy.adapter.js';
@@ -172,7 +172,7 @@ async function proxyToNode(
 ): Promise<Target | ApiReply> {
   const { call, apiObjects } = request;
   const node = (await apiObjects.get({ kind: nodeKind, namespace: '', name })) as Node;
-  const address = kubeletAddress(node);
+  const address = requireKubeletAddress(node);
   if (port !== '' && Number(port) !== address.port) {
     if (!/^\d+$/.test(port)) throw statusErrors.badRequest(`invalid proxy request: port "${port}"`);
     return { host: address.host, port: Number(port), done: () => {} };

@@ -30,7 +30,7 @@ import type { ObjectCall } from '../objects.js';
  * Represents a missing field while a patch is applied, because a Scale cannot distinguish a missing field
  * from 0.
  */
-const noReplicas = -(2 ** 31);
+const missingReplicasMarker = -(2 ** 31);
 
 const builtInPaths: ScalePaths = {
   spec: ['spec', 'replicas'],
@@ -67,9 +67,9 @@ function writeScale(request: ObjectCall, paths: ScalePaths, getCustomPaths: Cust
   const applyScale = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
     old.metadata.managedFields = managedFieldsOfScale(object, pathIn);
-    if (getAt(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
+    if (getAt(object, paths.spec) === undefined) old.spec = { replicas: missingReplicasMarker };
     const sent = requestedScale(request, old);
-    if (old.spec?.replicas === noReplicas && getAt(sent, builtInPaths.spec) === noReplicas)
+    if (old.spec?.replicas === missingReplicasMarker && getAt(sent, builtInPaths.spec) === missingReplicasMarker)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNameMatchesUrl(request, sent);
     checkPreconditions(request, object, sent.metadata);
@@ -78,11 +78,11 @@ function writeScale(request: ObjectCall, paths: ScalePaths, getCustomPaths: Cust
     for (const { metadata } of [sent, old]) delete metadata.managedFields;
     const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
     const replicas = Number(getAt(body, builtInPaths.spec) ?? 0);
-    if (replicas < 0 && paths === builtInPaths) throw negativeReplicas(request, replicas);
+    if (replicas < 0 && paths === builtInPaths) throw negativeReplicasError(request, replicas);
     setAt(object, paths.spec, replicas);
     object.metadata.managedFields = managedFields.length === 0 ? undefined : managedFields;
   };
-  return apiObjects.mutate({ ...scope, isReviewed: true }, request, 'scale', applyScale, { tracked: true });
+  return apiObjects.mutate({ ...scope, skipsWebhooks: true }, request, 'scale', applyScale, { tracked: true });
 }
 
 /** Returns the requested Scale, with its managedFields. */
@@ -112,7 +112,7 @@ function requestedScale({ call, scope, world, kind }: ObjectCall, old: Scale): K
   return tracked(object);
 }
 
-function negativeReplicas({ name }: ObjectCall, replicas: number): Error {
+function negativeReplicasError({ name }: ObjectCall, replicas: number): Error {
   return statusErrors.invalid(scaleKind, name, [
     fieldErrors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0'),
   ]);

@@ -27,7 +27,7 @@ export const certificateStrategy: Strategy = {
     };
   },
   validate: async (object, old) => {
-    if (old !== undefined) return issuedErrors(object, old);
+    if (old !== undefined) return certificateErrors(object, old);
     const { spec } = object;
     if (!isObject(spec)) return [];
     // Imported on demand, because few clusters get such requests.
@@ -54,7 +54,7 @@ function conditionsOf({ status }: KubeObject) {
 
 type PartialCsr = Partial<CertificateSigningRequest>;
 
-function issuedErrors({ status }: PartialCsr, old: PartialCsr): FieldError[] {
+function certificateErrors({ status }: PartialCsr, old: PartialCsr): FieldError[] {
   if (status?.certificate === old.status?.certificate) return [];
   const problem = pemBlocks(status?.certificate ?? '')
     .map((block) => keyPairError(block))

@@ -108,15 +108,15 @@ function selectorErrors(selectors: readonly DeviceSelector[] | undefined, field:
 }
 
 function expressionErrors(expression: string, field: string): FieldError[] {
-  const invalid = (why: string) => [fieldErrors.invalid(field, expression, why)];
+  const invalidErrors = (why: string) => [fieldErrors.invalid(field, expression, why)];
   try {
     const selector = compileDeviceSelector(expression);
     const type = formatType(selector.type);
     if (type !== 'bool' && type !== 'dyn')
-      return invalid(`must evaluate to bool or the unknown type, not ${type}`);
+      return invalidErrors(`must evaluate to bool or the unknown type, not ${type}`);
     return isTooComplex(selector) ? [fieldErrors.forbidden(field, 'too complex, exceeds cost limit')] : [];
   } catch (error) {
-    if (error instanceof CompileError) return invalid(`compilation failed: ${error.message}`);
+    if (error instanceof CompileError) return invalidErrors(`compilation failed: ${error.message}`);
     throw error;
   }
 }

@@ -13,13 +13,13 @@ import type { Strategy } from '../strategy.js';
 
 /* Small per-kind strategies, each of which adjusts a field when an object is created or updated. */
 
-function keepSecretNames(account: ServiceAccount): void {
+function keepOnlySecretNames(account: ServiceAccount): void {
   if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name = '' }) => ({ name }));
 }
 
 export const serviceAccountStrategy: Strategy = {
-  prepareCreate: keepSecretNames,
-  prepareUpdate: keepSecretNames,
+  prepareCreate: keepOnlySecretNames,
+  prepareUpdate: keepOnlySecretNames,
 };
 
 export const limitRangeStrategy: Strategy = {

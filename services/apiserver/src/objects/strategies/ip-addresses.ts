@@ -22,7 +22,7 @@ export function clusterAddresses(service: Service | undefined): string[] {
 }
 
 const keyOf = (address: string) => objectKey(ipAddressKind, '', address);
-const isAbsent = (address: string): Compare => ({
+const absentCondition = (address: string): Compare => ({
   key: keyOf(address),
   target: 'version',
   result: 'equal',
@@ -35,13 +35,13 @@ export function addressCompanions(
   oldService: Service | undefined,
   newService: Service | undefined,
 ): Companions {
-  const [oldAddresses, now] = [clusterAddresses(oldService), clusterAddresses(newService)];
-  const addedAddresses = now.filter((address) => !oldAddresses.includes(address));
+  const [oldAddresses, newAddresses] = [clusterAddresses(oldService), clusterAddresses(newService)];
+  const addedAddresses = newAddresses.filter((address) => !oldAddresses.includes(address));
   const puts = newService === undefined ? [] : addedAddresses.map((address) => putIpAddress(world, newService, address));
   const deletes = oldAddresses
-    .filter((address) => !now.includes(address))
+    .filter((address) => !newAddresses.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
-  return { compare: addedAddresses.map(isAbsent), operations: [...puts, ...deletes] };
+  return { compare: addedAddresses.map(absentCondition), operations: [...puts, ...deletes] };
 }
 
 function putIpAddress(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
@@ -72,7 +72,7 @@ export function ipAddressRepairController(dependencies: CheckDependencies): Chec
       for (const address of clusterAddresses(service)) {
         if (storage.cache(ipAddressKind).get(objectKeyText(ipAddressKind, '', address)) !== undefined)
           continue;
-        const isUnchanged: Compare = {
+        const serviceUnchanged: Compare = {
           key: Buffer.from(key),
           target: 'modRevision',
           result: 'equal',
@@ -80,7 +80,7 @@ export function ipAddressRepairController(dependencies: CheckDependencies): Chec
         };
         const success = [putIpAddress(world, service, address)];
         await withStatusErrors(
-          storage.store.txn({ compare: [isUnchanged, isAbsent(address)], success, failure: [] }),
+          storage.store.txn({ compare: [serviceUnchanged, absentCondition(address)], success, failure: [] }),
         );
       }
     }

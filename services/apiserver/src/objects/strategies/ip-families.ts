@@ -7,7 +7,7 @@ export interface FamilyContext {
   readonly clusterFamilies: readonly IpFamily[];
 }
 
-const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple";
+const dualStackRequiredText = "must be 'RequireDualStack' or 'PreferDualStack' when multiple";
 
 /**
  * Completes `ipFamilyPolicy` and `ipFamilies` of a well-formed Service, in place, and returns errors for
@@ -45,17 +45,17 @@ function familiesAreUnchanged(spec: ServiceSpec, before: ServiceSpec | undefined
   return !gainsSelector && hasSameFamilies(spec, before);
 }
 
-const isSame = (list: readonly string[], other: readonly string[]) => list.join() === other.join();
-const isReduced = (now: readonly string[], before: readonly string[]) =>
-  now.length > 0 && now.length < before.length;
+const isSameList = (list: readonly string[], other: readonly string[]) => list.join() === other.join();
+const isReduced = (current: readonly string[], before: readonly string[]) =>
+  current.length > 0 && current.length < before.length;
 
 /** Setting the policy to SingleStack is enough to release the second address and family. */
 function releaseSecondFamily(spec: ServiceSpec, before: ServiceSpec): FieldError[] {
   const { clusterIPs = [], ipFamilies = [], ipFamilyPolicy: policy } = spec;
   const { clusterIPs: oldAddresses = [], ipFamilies: oldFamilies = [] } = before;
   if (policy === 'SingleStack') {
-    if (isSame(clusterIPs, oldAddresses)) spec.clusterIPs = clusterIPs.slice(0, 1);
-    if (isSame(ipFamilies, oldFamilies)) spec.ipFamilies = ipFamilies.slice(0, 1);
+    if (isSameList(clusterIPs, oldAddresses)) spec.clusterIPs = clusterIPs.slice(0, 1);
+    if (isSameList(ipFamilies, oldFamilies)) spec.ipFamilies = ipFamilies.slice(0, 1);
     return [];
   }
   const policyError = (name: string) =>
@@ -77,7 +77,7 @@ function policyErrors({
 }: ServiceSpec): FieldError[] {
   if (policy !== 'SingleStack') return [];
   const policyError = (names: string) =>
-    fieldErrors.invalid('spec.ipFamilyPolicy', policy, `${multiple} ${names} are specified`);
+    fieldErrors.invalid('spec.ipFamilyPolicy', policy, `${dualStackRequiredText} ${names} are specified`);
   return [
     ...(clusterIPs.length === 2 ? [policyError('cluster IPs')] : []),
     ...(ipFamilies.length === 2 ? [policyError('IP families')] : []),
@@ -88,9 +88,9 @@ function policyErrors({
 function inferFamilies(spec: ServiceSpec, families: readonly IpFamily[]): FieldError[] {
   const { clusterIPs = [], ipFamilies = [] } = spec;
   if (clusterIPs[0] === 'None') return [];
-  const inferred = clusterIPs.map(ipFamilyOf);
-  spec.ipFamilies = [...ipFamilies, ...inferred.slice(ipFamilies.length)];
-  return inferred.flatMap((family, index) =>
+  const addressFamilies = clusterIPs.map(ipFamilyOf);
+  spec.ipFamilies = [...ipFamilies, ...addressFamilies.slice(ipFamilies.length)];
+  return addressFamilies.flatMap((family, index) =>
     index < ipFamilies.length || families.includes(family)
       ? []
       : [

@@ -4,9 +4,9 @@ import { csrProblem, requestedKey } from '@kubelab/pki';
 import { keyPairError } from './key-pair.js';
 
 const minuteMs = 60_000;
-const omitted = '<value omitted>';
+const omittedValue = '<value omitted>';
 /** The allowed key types: Ed25519, named curves, and RSA key sizes in bits. */
-const keyTypes = ['ed25519', 'prime256v1', 'secp384r1', 'secp521r1', 3072, 4096];
+const allowedKeyTypes = ['ed25519', 'prime256v1', 'secp384r1', 'secp521r1', 3072, 4096];
 
 /**
  * Validates the public key of a new PodCertificateRequest, and the certificate that a signer issues for it.
@@ -19,25 +19,25 @@ export async function requestErrors(
   const { stubPKCS10Request: stub } = request.spec;
   const readPublicKey = async () => createPublicKey(await requestedKey(stub));
   if (old === undefined) {
-    const problem = (await csrProblem(stub)) ?? keyFault(await readPublicKey());
-    return problem === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omitted, problem)];
+    const problem = (await csrProblem(stub)) ?? keyTypeError(await readPublicKey());
+    return problem === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omittedValue, problem)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];
   const blocks = pemBlocks(Buffer.from(request.status.certificateChain ?? '').toString('base64'));
-  const invalid = (problem: string) => [fieldErrors.invalid('status.certificateChain', omitted, problem)];
+  const chainErrors = (problem: string) => [fieldErrors.invalid('status.certificateChain', omittedValue, problem)];
   if (blocks[0] === undefined)
-    return invalid('issued certificate chain must contain at least one certificate');
+    return chainErrors('issued certificate chain must contain at least one certificate');
   if (blocks.some((block) => keyPairError(block)))
-    return invalid('issued certificate chain must consist entirely of CERTIFICATE PEM blocks');
+    return chainErrors('issued certificate chain must consist entirely of CERTIFICATE PEM blocks');
   const leaf = new X509Certificate(blocks[0].text);
   if (!leaf.publicKey.equals(await readPublicKey()))
-    return invalid('leaf certificate was not issued to the requested public key');
+    return chainErrors('leaf certificate was not issued to the requested public key');
   return timeErrors(request, leaf, nowMs);
 }
 
-function keyFault({ asymmetricKeyType, asymmetricKeyDetails: details }: KeyObject): string | undefined {
+function keyTypeError({ asymmetricKeyType, asymmetricKeyDetails: details }: KeyObject): string | undefined {
   const type = details?.namedCurve ?? details?.modulusLength ?? asymmetricKeyType ?? '';
-  return keyTypes.includes(type)
+  return allowedKeyTypes.includes(type)
     ? undefined
     : 'the key must be Ed25519, P256, P384, P521, RSA3072 or RSA4096';
 }

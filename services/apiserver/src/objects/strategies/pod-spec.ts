@@ -23,11 +23,11 @@ export function defaultPodRequests(spec: PodSpec): void {
   const { resources } = spec;
   if (resources?.limits === undefined) return;
   // Requests of huge pages are always equal to their limits.
-  const needed = Object.entries(containerResources(spec, 'requests')).filter(
+  const containerRequests = Object.entries(containerResources(spec, 'requests')).filter(
     ([name]) => name === 'cpu' || name === 'memory',
   );
   const limits = Object.entries(resources.limits).filter(([name]) => isPodLevelResource(name));
-  resources.requests = { ...Object.fromEntries([...limits, ...needed]), ...resources.requests };
+  resources.requests = { ...Object.fromEntries([...limits, ...containerRequests]), ...resources.requests };
 }
 
 /** Adds the pod's own values of matchLabelKeys and mismatchLabelKeys to the selectors (KEP-3633). */

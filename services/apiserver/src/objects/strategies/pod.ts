@@ -44,11 +44,11 @@ export const podStrategy: Strategy = {
       status.observedGeneration ??= old.status.observedGeneration;
     // A binding replaces the whole PodScheduled condition, including its observedGeneration.
     if (subresource === 'binding') return;
-    const observed = new Map(
+    const oldGenerations = new Map(
       old.status?.conditions?.map(({ type, observedGeneration }) => [type, observedGeneration]),
     );
     for (const condition of status.conditions ?? [])
-      if (observed.get(condition.type)) condition.observedGeneration ??= observed.get(condition.type);
+      if (oldGenerations.get(condition.type)) condition.observedGeneration ??= oldGenerations.get(condition.type);
   },
   decideDelete: (object, requested) => {
     const { spec, status } = object as Pod;

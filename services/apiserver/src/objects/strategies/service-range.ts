@@ -42,8 +42,8 @@ export class ServiceRange {
   serves(address: string): boolean {
     const parsed = parseIp(address);
     if (parsed === undefined || !containsIp(this.#cidr, parsed)) return false;
-    const isNetwork = parsed.bits === networkOf(this.#cidr).bits;
-    return !isNetwork && (this.family === 'IPv6' || formatIp(parsed) !== this.addressAt(sizeOfCidr(this.#cidr) - 1));
+    const isNetworkAddress = parsed.bits === networkOf(this.#cidr).bits;
+    return !isNetworkAddress && (this.family === 'IPv6' || formatIp(parsed) !== this.addressAt(sizeOfCidr(this.#cidr) - 1));
   }
 
   /** The positions from which Services get an address automatically. */

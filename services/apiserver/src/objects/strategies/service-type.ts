@@ -22,7 +22,7 @@ export function defaultIpModes({ status }: Service): void {
 export function prepareServiceUpdate({ spec }: Service, { spec: oldSpec }: Service): void {
   if (spec === undefined || oldSpec === undefined) return;
   if (oldSpec.type === 'ExternalName' && spec.clusterIP) spec.clusterIPs ??= [spec.clusterIP];
-  keepAllocated(spec, oldSpec);
+  keepAllocations(spec, oldSpec);
   dropInapplicableFields(spec, oldSpec);
 }
 
@@ -30,7 +30,7 @@ export function prepareServiceUpdate({ spec }: Service, { spec: oldSpec }: Servi
  * Preserves the allocated ClusterIPs and NodePorts if an update omits them. Node ports are matched by the
  * names of the ports.
  */
-function keepAllocated(spec: ServiceSpec, oldSpec: ServiceSpec): void {
+function keepAllocations(spec: ServiceSpec, oldSpec: ServiceSpec): void {
   if (spec.type === 'ExternalName' || oldSpec.type === 'ExternalName') return;
   if ((spec.clusterIP ?? '') === '') spec.clusterIP = oldSpec.clusterIP;
   // Services that Kubernetes 1.19 and earlier stored have only `clusterIP`.
@@ -56,21 +56,21 @@ interface TypeField {
   readonly appliesTo: (spec: ServiceSpec) => boolean;
 }
 
-const isBalancer = ({ type }: ServiceSpec) => type === 'LoadBalancer';
+const isLoadBalancer = ({ type }: ServiceSpec) => type === 'LoadBalancer';
 const typeFields: readonly TypeField[] = [
   {
     fieldNames: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'],
     appliesTo: ({ type }) => type !== 'ExternalName',
   },
-  { fieldNames: ['allocateLoadBalancerNodePorts', 'loadBalancerClass'], appliesTo: isBalancer },
+  { fieldNames: ['allocateLoadBalancerNodePorts', 'loadBalancerClass'], appliesTo: isLoadBalancer },
   {
     fieldNames: ['healthCheckNodePort'],
-    appliesTo: (spec) => isBalancer(spec) && spec.externalTrafficPolicy === 'Local',
+    appliesTo: (spec) => isLoadBalancer(spec) && spec.externalTrafficPolicy === 'Local',
   },
   {
     fieldNames: ['externalTrafficPolicy'],
     appliesTo: (spec) =>
-      isBalancer(spec) ||
+      isLoadBalancer(spec) ||
       spec.type === 'NodePort' ||
       (spec.type === 'ClusterIP' && spec.externalIPs !== undefined),
   },

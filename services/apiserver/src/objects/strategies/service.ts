@@ -31,7 +31,7 @@ import {
 } from './service-type.js';
 
 const ipPrefix = `${internalPrefix}/clusterips/`;
-const objectPrefix = textOf(collectionPrefix(ipAddressKind, undefined));
+const ipAddressObjectPrefix = textOf(collectionPrefix(ipAddressKind, undefined));
 const portPrefix = `${internalPrefix}/nodeports/`;
 
 /**
@@ -45,7 +45,7 @@ export class ServiceAllocator {
   readonly #storage: Storage;
   readonly #ranges: readonly ServiceRange[];
   readonly #families: readonly IpFamily[];
-  readonly #nodePorts: NodePortPolicy;
+  readonly #nodePortPolicy: NodePortPolicy;
 
   /** `ranges` has one or two CIDRs: `10.96.0.0/16,fd00::/112`. */
   constructor(
@@ -54,7 +54,7 @@ export class ServiceAllocator {
     ranges: string,
     nodePorts: NodePortPolicy = { preferred: [], reserved: [] },
   ) {
-    this.#nodePorts = nodePorts;
+    this.#nodePortPolicy = nodePorts;
     this.#world = world;
     this.#storage = storage;
     this.#ranges = parseServiceRanges(ranges);
@@ -91,9 +91,9 @@ export class ServiceAllocator {
     if (spec?.type === 'ExternalName') delete spec.internalTrafficPolicy;
     if (spec === undefined || spec.type === 'ExternalName') return;
     // Earlier releases stored families without checking them.
-    const malformed = oldSpec !== undefined && hasSameFamilies(spec, oldSpec) ? [] : serviceFamilyErrors(spec);
+    const formatErrors = oldSpec !== undefined && hasSameFamilies(spec, oldSpec) ? [] : serviceFamilyErrors(spec);
     const errors =
-      malformed.length > 0 ? malformed : completeFamilies(spec, { oldSpec, clusterFamilies: this.#families });
+      formatErrors.length > 0 ? formatErrors : completeFamilies(spec, { oldSpec, clusterFamilies: this.#families });
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, metadata.name, errors);
   }
 
@@ -109,10 +109,10 @@ export class ServiceAllocator {
       : [];
     if (scope?.dryRun && newService !== undefined) await this.#checkDryRun(newService, oldKeys);
     if (newService !== undefined) await this.#allocate(newService as Service, new Set([...oldKeys, ...unchecked]));
-    const now = allocationKeys(newService as Service | undefined);
+    const newKeys = allocationKeys(newService as Service | undefined);
     const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
-    const addedKeys = [...now].filter((key) => !oldKeys.has(key)).map(bytesOf);
-    const releasedKeys = [...oldKeys].filter((key) => !now.has(key)).map(bytesOf);
+    const addedKeys = [...newKeys].filter((key) => !oldKeys.has(key)).map(bytesOf);
+    const releasedKeys = [...oldKeys].filter((key) => !newKeys.has(key)).map(bytesOf);
     const compare = addedKeys.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
     const puts = addedKeys.map((key): Operation => ({ type: 'put', key, value: owner }));
     const deletes = releasedKeys.map((key): Operation => ({ type: 'deleteRange', key }));
@@ -184,7 +184,7 @@ export class ServiceAllocator {
       else {
         if ((port.nodePort ?? 0) === 0)
           port.nodePort =
-            nodePortByPort.get(port.port) ?? (await this.#findFreePort(chosenPorts, isPreferable(ports, port.port)));
+            nodePortByPort.get(port.port) ?? (await this.#findFreePort(chosenPorts, mayUsePreferredPort(ports, port.port)));
         const { nodePort = 0 } = port;
         const field = `spec.ports[${index}].nodePort`;
 
@@ -228,7 +228,7 @@ export class ServiceAllocator {
     if (!(await this.#serves(address)))
       return allocationErrors('the provided network does not match the current range');
     const isTaken =
-      (await this.#isTaken(key)) || (await this.#isTaken(`${objectPrefix}${canonicalAddress(address)}`));
+      (await this.#isTaken(key)) || (await this.#isTaken(`${ipAddressObjectPrefix}${canonicalAddress(address)}`));
     return isTaken ? allocationErrors('provided IP is already allocated') : [];
   }
 
@@ -253,7 +253,7 @@ export class ServiceAllocator {
     const key = `${portPrefix}${port}`;
     if (heldKeys.has(key)) return [];
     if (this.#isOutOfRange(key)) {
-      const { first, last } = this.#nodePorts.range ?? nodePortRangeDefault;
+      const { first, last } = this.#nodePortPolicy.range ?? nodePortRangeDefault;
       return [
         fieldErrors.invalid(
           field,
@@ -268,7 +268,7 @@ export class ServiceAllocator {
   }
 
   #isOutOfRange(key: string): boolean {
-    const { first, last } = this.#nodePorts.range ?? nodePortRangeDefault;
+    const { first, last } = this.#nodePortPolicy.range ?? nodePortRangeDefault;
     const port = Number(key.slice(portPrefix.length));
     return key.startsWith(portPrefix) && (port < first || port > last);
   }
@@ -296,7 +296,7 @@ export class ServiceAllocator {
         const freeIndex = count > 0 ? this.#pick(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
         if (freeIndex === undefined) return undefined;
         const address = range.addressAt(first + freeIndex);
-        if (range.serves(address) && !(await this.#isTaken(`${objectPrefix}${address}`))) return address;
+        if (range.serves(address) && !(await this.#isTaken(`${ipAddressObjectPrefix}${address}`))) return address;
         taken.add(address);
       }
     };
@@ -309,13 +309,13 @@ export class ServiceAllocator {
 
   /** Returns the first free preferred port if `prefers` is set, and otherwise a random free port. */
   async #findFreePort(chosenPorts: ReadonlySet<number>, prefers: boolean): Promise<number> {
-    const { preferred, reserved } = this.#nodePorts;
+    const { preferred, reserved } = this.#nodePortPolicy;
     const taken = await this.#readAllocations(portPrefix);
     const isFree = (port: number) =>
       !taken.has(String(port)) && !chosenPorts.has(port) && !reserved.includes(port);
     const first = prefers ? preferred.find(isFree) : undefined;
     if (first !== undefined) return first;
-    const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;
+    const { first: nodePortMin, last: nodePortMax } = this.#nodePortPolicy.range ?? nodePortRangeDefault;
     const count = nodePortMax - nodePortMin + 1;
     const freeIndex =
       this.#pick(count, (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index)) ??
@@ -336,7 +336,7 @@ export class ServiceAllocator {
 }
 
 /** Only TCP ports get the few preferred NodePorts, because those are published for TCP only. */
-function isPreferable(ports: readonly ServicePort[], portNumber: number): boolean {
+function mayUsePreferredPort(ports: readonly ServicePort[], portNumber: number): boolean {
   return ports.some(({ port, protocol = 'TCP' }) => port === portNumber && protocol === 'TCP');
 }
 

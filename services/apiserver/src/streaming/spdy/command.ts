@@ -32,7 +32,7 @@ export async function relayCommandOverSpdy(
     resolveAllOpen = resolve;
   });
   const connection = new SpdyConnection(transport, {
-    opened: (stream) => {
+    onOpen: (stream) => {
       const channel = getField(channelByStreamType, stream.headers.get('streamtype') ?? '');
       if (channel === undefined) return;
       streamsByChannel.set(channel, stream);

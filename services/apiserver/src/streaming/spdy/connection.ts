@@ -24,7 +24,7 @@ const streamsMax = 1_000;
  * are processed in one sequence.
  */
 export interface SpdyHandlers {
-  opened(stream: SpdyStream): void;
+  onOpen(stream: SpdyStream): void;
   onData(stream: SpdyStream, payload: Uint8Array): Promise<void> | void;
   /** The client has closed its side of the stream. */
   onEnd(stream: SpdyStream): void;
@@ -112,7 +112,7 @@ export class SpdyConnection {
     const stream = this.#createStream(id, headers);
     this.#streams.set(id, stream);
     await this.#transport.write(synReplyFrame(id, await this.#codec.encode(new Map())));
-    this.#handlers.opened(stream);
+    this.#handlers.onOpen(stream);
     if (fin) this.#remoteEnd(stream);
   }
 

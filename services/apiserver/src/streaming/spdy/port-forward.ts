@@ -8,7 +8,7 @@ import { SpdyConnection, type SpdyStream } from './connection.js';
 interface StreamPair {
   dataStream?: SpdyStream;
   errorStream?: SpdyStream;
-  kubelet?: WireStream;
+  kubeletStream?: WireStream;
 }
 
 /**
@@ -29,30 +29,30 @@ export async function portForwardOverSpdy(
   };
   const removePair = (stream: SpdyStream) => pairs.delete(stream.headers.get('requestid') ?? `${stream.id}`);
   const connection = new SpdyConnection(transport, {
-    opened: (stream) => {
+    onOpen: (stream) => {
       const pair = pairFor(stream);
       if (stream.headers.get('streamtype') === 'error') pair.errorStream = stream;
       else pair.dataStream = stream;
       const { dataStream, errorStream } = pair;
-      if (dataStream === undefined || errorStream === undefined || pair.kubelet !== undefined) return;
+      if (dataStream === undefined || errorStream === undefined || pair.kubeletStream !== undefined) return;
       const port = Number(dataStream.headers.get('port'));
-      const kubelet = upgrade.dial(port);
-      pair.kubelet = kubelet;
-      void relay(kubelet, dataStream, errorStream, port).finally(() => removePair(dataStream));
+      const kubeletStream = upgrade.dial(port);
+      pair.kubeletStream = kubeletStream;
+      void relay(kubeletStream, dataStream, errorStream, port).finally(() => removePair(dataStream));
     },
     onData: async (stream, payload) => {
-      const { kubelet, dataStream } = pairFor(stream);
-      if (kubelet === undefined || dataStream !== stream) return;
-      kubelet.send({ head: null, payload });
-      if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();
+      const { kubeletStream, dataStream } = pairFor(stream);
+      if (kubeletStream === undefined || dataStream !== stream) return;
+      kubeletStream.send({ head: null, payload });
+      if (kubeletStream.queuedBytes > queuedBytesMax) await kubeletStream.writable();
     },
     onEnd: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
-      if (pair?.dataStream === stream) pair.kubelet?.end();
+      if (pair?.dataStream === stream) pair.kubeletStream?.end();
     },
     reset: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
-      pair?.kubelet?.fail(new WireError('canceled', 'the client closed the connection'));
+      pair?.kubeletStream?.fail(new WireError('canceled', 'the client closed the connection'));
       removePair(stream);
     },
   });
@@ -63,9 +63,9 @@ export async function portForwardOverSpdy(
   }
 }
 
-async function relay(kubelet: WireStream, dataStream: SpdyStream, errorStream: SpdyStream, port: number): Promise<void> {
+async function relay(kubeletStream: WireStream, dataStream: SpdyStream, errorStream: SpdyStream, port: number): Promise<void> {
   try {
-    for await (const { payload } of kubelet) if (payload.length > 0) await dataStream.write(payload);
+    for await (const { payload } of kubeletStream) if (payload.length > 0) await dataStream.write(payload);
   } catch (failure) {
     const reason = messageOf(failure);
     const text = `error forwarding port ${port}: ${reason}`;

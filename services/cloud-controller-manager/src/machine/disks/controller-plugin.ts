@@ -4,7 +4,7 @@ import {
   type CapacityRange,
   type ControllerPlugin,
   controllerCapability,
-  identityOf,
+  createIdentityService,
   type VolumeCapability,
 } from '@kubelab/wire/csi';
 import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
@@ -22,7 +22,7 @@ export type DiskStore = Pick<DiskFolder, keyof DiskFolder>;
  */
 export function createDiskController(disks: DiskStore, hasNode: (name: string) => boolean): ControllerPlugin {
   return {
-    ...identityOf(diskDriver),
+    ...createIdentityService(diskDriver),
     controllerGetCapabilities: () => ({
       capabilities: Object.values(controllerCapability).map((type) => ({ rpc: { type } })),
     }),
@@ -113,14 +113,14 @@ async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: Requ
   if (startingToken !== '' && !startingToken.startsWith('after:'))
     throw new GrpcError(grpcCode.aborted, 'the starting token is not valid');
   const remainingIds = (await disks.list()).filter((id) => `after:${id}` > startingToken);
-  const ids = maxEntries > 0 ? remainingIds.slice(0, maxEntries) : remainingIds;
+  const pageIds = maxEntries > 0 ? remainingIds.slice(0, maxEntries) : remainingIds;
   const entries = [];
-  for (const volumeId of ids) {
+  for (const volumeId of pageIds) {
     const attachedNode = await disks.attachedNodeOf(volumeId);
     const volume = { volumeId, capacityBytes: (await disks.find(volumeId))?.capacityBytes };
     entries.push({ volume, status: { publishedNodeIds: attachedNode === undefined ? [] : [attachedNode] } });
   }
-  return { entries, nextToken: ids.length < remainingIds.length ? `after:${ids.at(-1)}` : '' };
+  return { entries, nextToken: pageIds.length < remainingIds.length ? `after:${pageIds.at(-1)}` : '' };
 }
 
 async function requireDisk(disks: DiskStore, id: string): Promise<DiskRecord> {

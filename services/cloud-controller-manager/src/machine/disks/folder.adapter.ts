@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, readdir, rename, rm, symlink } from 'node:fs/pro
 import { dirname, relative } from 'node:path';
 import { diskGuardPrefix, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
-import { ignoring, type World, writeToPipe } from '@kubelab/world';
+import { ignoreErrorCodes, type World, writeToPipe } from '@kubelab/world';
 
 const copyTimeoutMs = 3_600_000;
 const guardPollMs = 25;
@@ -102,11 +102,11 @@ export class DiskFolder {
       await mkdir(state, { recursive: true });
       const temporaryDirectory = await mkdtemp(`${state}/attaching-`);
       await mkdir(`${temporaryDirectory}/${node}`);
-      await rename(temporaryDirectory, attachmentsFolder).catch(ignoring('ENOTEMPTY', 'EEXIST'));
+      await rename(temporaryDirectory, attachmentsFolder).catch(ignoreErrorCodes('ENOTEMPTY', 'EEXIST'));
       await rm(temporaryDirectory, { recursive: true, force: true });
       if ((await this.attachedNodeOf(id)) !== node) return false;
     }
-    await symlink(relative(dirname(device(node)), data), device(node)).catch(ignoring('EEXIST'));
+    await symlink(relative(dirname(device(node)), data), device(node)).catch(ignoreErrorCodes('EEXIST'));
     return true;
   }
 
@@ -132,5 +132,5 @@ export class DiskFolder {
 }
 
 async function listDirectory(folder: string): Promise<string[]> {
-  return (await readdir(folder).catch(ignoring('ENOENT'))) ?? [];
+  return (await readdir(folder).catch(ignoreErrorCodes('ENOENT'))) ?? [];
 }

@@ -9,7 +9,7 @@ const waitMaxMs = 86_400_000;
 const clusterInfoKey = 'kube-public/cluster-info';
 const signaturePrefix = 'jws-kubeconfig-';
 
-const isToken = ({ type, metadata }: Secret) => type === tokenType && metadata.namespace === 'kube-system';
+const isBootstrapToken = ({ type, metadata }: Secret) => type === tokenType && metadata.namespace === 'kube-system';
 const decodeField = (secret: Secret | undefined, key: string) =>
   Buffer.from(secret?.data?.[key] ?? '', 'base64').toString();
 
@@ -22,7 +22,7 @@ export const tokenCleaner: Controller = {
   workers: 1,
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
-    secrets.addHandlers({ changed: (secret) => isToken(secret) && queue.add(keyOf(secret)) });
+    secrets.addHandlers({ changed: (secret) => isBootstrapToken(secret) && queue.add(keyOf(secret)) });
     return async (key, callContext) => {
       const secret = secrets.get(key);
       const expiration = decodeField(secret, 'expiration');
@@ -54,27 +54,27 @@ export const bootstrapSigner: Controller = {
   workers: 1,
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
-    const maps = context.informer<ConfigMap>(configMapKind);
-    const tokenChanged = (secret: Secret) => isToken(secret) && queue.add(clusterInfoKey);
+    const configMaps = context.informer<ConfigMap>(configMapKind);
+    const tokenChanged = (secret: Secret) => isBootstrapToken(secret) && queue.add(clusterInfoKey);
     secrets.addHandlers({ changed: tokenChanged, deleted: tokenChanged });
-    maps.addHandlers({ changed: (map) => keyOf(map) === clusterInfoKey && queue.add(clusterInfoKey) });
+    configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === clusterInfoKey && queue.add(clusterInfoKey) });
     return async (key, callContext) => {
-      const map = maps.get(key);
-      const kubeconfig = map?.data?.kubeconfig;
-      if (map === undefined || kubeconfig === undefined) return undefined;
+      const configMap = configMaps.get(key);
+      const kubeconfig = configMap?.data?.kubeconfig;
+      if (configMap === undefined || kubeconfig === undefined) return undefined;
       const nowMs = context.world.clock.nowMs();
       const data = Object.fromEntries([
-        ...Object.entries(map.data ?? {}).filter(([name]) => !name.startsWith(signaturePrefix)),
+        ...Object.entries(configMap.data ?? {}).filter(([name]) => !name.startsWith(signaturePrefix)),
         ...secrets
           .list()
-          .filter((secret) => isToken(secret) && canSign(secret, nowMs))
+          .filter((secret) => isBootstrapToken(secret) && canSign(secret, nowMs))
           .map((secret) => [
             `${signaturePrefix}${decodeField(secret, 'token-id')}`,
             signature(kubeconfig, secret),
           ]),
       ]);
-      if (deepEqual(data, map.data)) return undefined;
-      await context.client.for<ConfigMap>(configMapKind).update({ ...map, data }, callContext);
+      if (deepEqual(data, configMap.data)) return undefined;
+      await context.client.for<ConfigMap>(configMapKind).update({ ...configMap, data }, callContext);
       return undefined;
     };
   },

@@ -55,7 +55,7 @@ export function rejectionReason(
   usages: readonly string[],
 ): string | undefined {
   if (signerName !== clientSigner)
-    return nodeRejectionReason(signerName === servingSigner, requested, usages);
+    return findNodeRejectionReason(signerName === servingSigner, requested, usages);
   const invalidUsage = usages.find(
     (usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage),
   );
@@ -65,7 +65,7 @@ export function rejectionReason(
     : 'missing required usage for client certificate: client auth';
 }
 
-function nodeRejectionReason(
+function findNodeRejectionReason(
   isServer: boolean,
   requested: RequestedCertificate,
   usages: readonly string[],
@@ -108,10 +108,10 @@ export const certificateApprover: Controller = {
         rejectionReason(kubeletClientSigner, requested, request.spec.usages ?? []) !== undefined
       )
         return undefined;
-      const isSelf = request.spec.username === requested.commonName;
-      const kinds = [...(isSelf ? ['selfnodeclient'] : []), 'nodeclient'];
-      for (const subresource of kinds) {
-        if (!(await mayRequest(context, request, subresource, callContext))) continue;
+      const isSelfRequest = request.spec.username === requested.commonName;
+      const subresources = [...(isSelfRequest ? ['selfnodeclient'] : []), 'nodeclient'];
+      for (const subresource of subresources) {
+        if (!(await isRequesterAuthorized(context, request, subresource, callContext))) continue;
         const certificateType = subresource === 'selfnodeclient' ? 'self kubelet client' : 'kubelet client';
         const message = `Auto approving ${certificateType} certificate after SubjectAccessReview.`;
         const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message };
@@ -133,7 +133,7 @@ const reviewKind: KindInfo | undefined = findKind({
   kind: 'SubjectAccessReview',
 });
 
-async function mayRequest(
+async function isRequesterAuthorized(
   context: ControllerContext,
   { spec }: Csr,
   subresource: string,

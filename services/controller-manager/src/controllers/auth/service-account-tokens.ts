@@ -50,7 +50,7 @@ export const serviceAccountTokenController: Controller = {
 async function removeFromAccounts(context: ControllerContext, key: string, callContext: CallContext): Promise<void> {
   const { namespace, name } = splitKey(key);
   for (const account of context.informer<ServiceAccount>(serviceAccountKind).inNamespace(namespace)) {
-    const secrets = account.secrets?.filter((listed) => listed.name !== name);
+    const secrets = account.secrets?.filter((reference) => reference.name !== name);
     if (secrets?.length !== account.secrets?.length)
       await context.client.for(serviceAccountKind).update({ ...account, secrets }, callContext);
   }
@@ -76,9 +76,9 @@ async function reconcile(context: ControllerContext, secret: Secret, callContext
     const updatedSecret = withTokenData(context, secret, account);
     if (updatedSecret !== undefined) await client.update(updatedSecret, callContext);
   } catch (error) {
-    const isRace = error instanceof ApiError && error.reason === 'Conflict';
+    const hasConflict = error instanceof ApiError && error.reason === 'Conflict';
     // Another client changed the Secret, which triggers another reconciliation.
-    if (!isNotFound(error) && !isRace) throw error;
+    if (!isNotFound(error) && !hasConflict) throw error;
   }
 }
 

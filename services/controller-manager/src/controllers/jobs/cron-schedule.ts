@@ -39,7 +39,7 @@ interface WallClockTime {
   readonly offsetMs: number;
 }
 
-type Zone = (ms: number) => WallClockTime;
+type Zone = (timeMs: number) => WallClockTime;
 
 function zoneOf(timeZone: string): Zone {
   let formatter: Intl.DateTimeFormat;
@@ -57,8 +57,8 @@ function zoneOf(timeZone: string): Zone {
   } catch (error) {
     throw new ScheduleError(`unknown time zone ${timeZone}`, { cause: error });
   }
-  return (ms) => {
-    const parts = new Map(formatter.formatToParts(ms).map((part) => [part.type, Number(part.value)]));
+  return (timeMs) => {
+    const parts = new Map(formatter.formatToParts(timeMs).map((part) => [part.type, Number(part.value)]));
     const partOf = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
     const wallMs = Date.UTC(partOf('year'), partOf('month') - 1, partOf('day'), partOf('hour'), partOf('minute'), partOf('second'));
     const wall = new Date(wallMs);
@@ -68,7 +68,7 @@ function zoneOf(timeZone: string): Zone {
       hour: partOf('hour'),
       minute: partOf('minute'),
       weekday: wall.getUTCDay(),
-      offsetMs: wallMs - Math.floor(ms / 1_000) * 1_000,
+      offsetMs: wallMs - Math.floor(timeMs / 1_000) * 1_000,
     };
   };
 }
@@ -78,14 +78,14 @@ function zoneOf(timeZone: string): Zone {
  * spring have no runs. Hours that occur twice in autumn have runs both times.
  */
 function findNextRun(fields: CronFields, zone: Zone, afterMs: number): number | undefined {
-  let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
-  while (ms - afterMs < searchHorizonMs) {
-    const wall = zone(ms);
+  let timeMs = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
+  while (timeMs - afterMs < searchHorizonMs) {
+    const wall = zone(timeMs);
     if (!fields.month.values.has(wall.month) || !matchesDay(fields, wall)) {
-      ms = nextMidnight(zone, ms, wall);
-    } else if (!fields.hour.values.has(wall.hour)) ms += (60 - wall.minute) * minuteMs;
-    else if (!fields.minute.values.has(wall.minute)) ms += minuteMs;
-    else return ms;
+      timeMs = nextMidnight(zone, timeMs, wall);
+    } else if (!fields.hour.values.has(wall.hour)) timeMs += (60 - wall.minute) * minuteMs;
+    else if (!fields.minute.values.has(wall.minute)) timeMs += minuteMs;
+    else return timeMs;
   }
   return undefined;
 }
@@ -96,10 +96,10 @@ function matchesDay({ day, weekday }: CronFields, wall: WallClockTime): boolean 
   return day.isAny || weekday.isAny ? isDayMatch && isWeekdayMatch : isDayMatch || isWeekdayMatch;
 }
 
-function nextMidnight(zone: Zone, ms: number, wall: WallClockTime): number {
+function nextMidnight(zone: Zone, timeMs: number, wall: WallClockTime): number {
   const untilMidnightMs = dayMs - (wall.hour * 60 + wall.minute) * minuteMs;
-  const estimateMs = ms + untilMidnightMs;
+  const estimateMs = timeMs + untilMidnightMs;
   // Correct the estimate if the time zone's offset changed in between.
   const shifted = estimateMs - (zone(estimateMs).offsetMs - wall.offsetMs);
-  return shifted > ms ? shifted : estimateMs;
+  return shifted > timeMs ? shifted : estimateMs;
 }

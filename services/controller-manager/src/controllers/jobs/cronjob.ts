@@ -24,7 +24,7 @@ const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
  */
 const graceMs = 100;
 /** More missed runs than this indicate a problem, such as clock skew or a long downtime. */
-const missedMax = 100;
+const missedRunsMax = 100;
 
 /**
  * Creates Jobs on a schedule (cronjob_controllerv2). Each Job's name contains its scheduled time, so no run
@@ -59,7 +59,7 @@ async function reconcile(
   const cronJob = context.informer<CronJob>(cronJobKind).get(key);
   if (cronJob?.spec === undefined) return undefined;
   const { deletionTimestamp } = cronJob.metadata;
-  const jobs = await jobsOf(context, cronJob, callContext);
+  const jobs = await listOwnedJobs(context, cronJob, callContext);
   const removed = await pruneHistory(context, cronJob, jobs, callContext);
   const { status, jobEvents, unexpected } = computeStatus(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
@@ -85,7 +85,7 @@ async function reconcile(
  * Returns the CronJob's jobs. If the cache disagrees with `status.active`, the Job is read from the
  * apiserver.
  */
-async function jobsOf(context: ControllerContext, cronJob: CronJob, callContext: CallContext): Promise<Job[]> {
+async function listOwnedJobs(context: ControllerContext, cronJob: CronJob, callContext: CallContext): Promise<Job[]> {
   const { namespace } = cronJob.metadata;
   const unconfirmed = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
   const jobs: Job[] = [];
@@ -118,8 +118,8 @@ function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | un
     return parseSchedule(schedule, timeZone);
   } catch (error) {
     if (!(error instanceof ScheduleError)) throw error;
-    const isZone = error.message.startsWith('unknown time zone');
-    if (isZone)
+    const isTimeZoneError = error.message.startsWith('unknown time zone');
+    if (isTimeZoneError)
       recordEvent(
         context,
         cronJob,
@@ -161,13 +161,13 @@ function computeStatus(
   for (const job of jobs) {
     const { name, uid, annotations } = job.metadata;
     const type = finalConditionOf(job);
-    const listed = oldStatus.active?.find((reference) => reference.uid === uid);
+    const activeReference = oldStatus.active?.find((reference) => reference.uid === uid);
     // A Job is missing from `status.active` if the controller crashed before the status write. The annotation
     // still identifies the Job as scheduled.
-    const isScheduledJob = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
-    if (type === undefined && isScheduledJob) active.push(listed ?? referenceTo(job));
+    const isScheduledJob = activeReference !== undefined || annotations?.[scheduledAnnotation] !== undefined;
+    if (type === undefined && isScheduledJob) active.push(activeReference ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);
-    else if (listed !== undefined && !removed.includes(job))
+    else if (activeReference !== undefined && !removed.includes(job))
       jobEvents.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
     if (type === 'Complete')
       successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
@@ -203,17 +203,17 @@ interface ScheduleInput {
   readonly schedule: Schedule;
 }
 
-/** Returns the last run that should have started, and the number of missed runs, up to `missedMax` + 1. */
+/** Returns the last run that should have started, and the number of missed runs, up to `missedRunsMax` + 1. */
 export function mostRecentScheduleTime(
   cronJob: CronJob,
   schedule: Schedule,
   nowMs: number,
-): { readonly atMs: number | undefined; readonly missed: number } {
+): { readonly atMs: number | undefined; readonly missedCount: number } {
   const { startingDeadlineSeconds } = cronJob.spec ?? {};
   const since = cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
   const earliestStartMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
   let atMs: number | undefined;
-  let missed = 0;
+  let missedCount = 0;
   let cursorMs = Math.max(Date.parse(since), earliestStartMs);
   for (
     let nextRunMs = schedule.next(cursorMs);
@@ -221,14 +221,14 @@ export function mostRecentScheduleTime(
     nextRunMs = schedule.next(cursorMs)
   ) {
     atMs = nextRunMs;
-    missed += 1;
+    missedCount += 1;
     cursorMs = nextRunMs;
-    if (missed <= missedMax) continue;
+    if (missedCount <= missedRunsMax) continue;
     // There are too many missed runs to visit each, so search backwards from the current time.
     const skipTo = findLatestRun(schedule, cursorMs, nowMs);
-    return { atMs: skipTo, missed };
+    return { atMs: skipTo, missedCount };
   }
-  return { atMs, missed };
+  return { atMs, missedCount };
 }
 
 function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): number {
@@ -261,7 +261,7 @@ async function startDueJob(
   const { suspend, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec ?? {};
   if (suspend === true) return undefined;
   const nowMs = context.world.clock.nowMs();
-  const { atMs, missed } = mostRecentScheduleTime(cronJob, schedule, nowMs);
+  const { atMs, missedCount } = mostRecentScheduleTime(cronJob, schedule, nowMs);
   if (atMs === undefined && schedule.next(nowMs) === undefined) {
     // Kubernetes has this message for a date that does not exist, because its cron library returns the same
     // time for every run.
@@ -270,7 +270,7 @@ async function startDueJob(
     recordEvent(context, cronJob, 'Warning', 'InvalidSchedule', message);
     return undefined;
   }
-  if (missed > missedMax) {
+  if (missedCount > missedRunsMax) {
     const hint = 'Set or decrease .spec.startingDeadlineSeconds or check clock skew';
     recordEvent(context, cronJob, 'Warning', 'TooManyMissedTimes', `too many missed start times. ${hint}`);
   }

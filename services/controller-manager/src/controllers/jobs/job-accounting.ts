@@ -6,7 +6,7 @@ import { controllerOf } from '../../owners.js';
 import { isActive, isTerminating } from '../../pods.js';
 import { readFailureCounts } from './job-backoff.js';
 import { formatIndexes, parseIndexes } from './job-indexes.js';
-import { indexOf, isFailed, isIndexed, isSucceeded, judgeFailure } from './job-policy.js';
+import { completionIndexOf, isFailed, isIndexed, isSucceeded, matchFailurePolicy } from './job-policy.js';
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
 /** Limit of uids in status.uncountedTerminatedPods, the same as in Kubernetes. */
@@ -54,26 +54,26 @@ export function countPods(job: Job, pods: readonly Pod[], endingCondition?: Endi
   const isFinished = (pod: Pod) =>
     isSucceeded(pod) || (isFailed(job, pod) && !(endingCondition === 'SuccessCriteriaMet' && isTerminating(pod)));
   const finishedPods = tracked.filter((pod) => isNew(pod) && isFinished(pod));
-  const indexes = isIndexed(job.spec) ? countIndexes(job, finishedPods, pods.filter(isActive)) : undefined;
-  const retried = indexes?.retried ?? new Map<number, Pod>();
+  const indexAccounting = isIndexed(job.spec) ? countIndexes(job, finishedPods, pods.filter(isActive)) : undefined;
+  const retried = indexAccounting?.retried ?? new Map<number, Pod>();
   const releasesAll = endingCondition !== undefined || job.metadata.deletionTimestamp !== undefined;
   const release = tracked
-    .filter((pod) => releasesAll || (isFinished(pod) && retried.get(indexOf(pod) ?? -1) !== pod))
+    .filter((pod) => releasesAll || (isFinished(pod) && retried.get(completionIndexOf(pod) ?? -1) !== pod))
     .slice(0, uncountedMax);
   for (const pod of release.filter(isNew)) {
     if (isSucceeded(pod)) {
-      if (indexes === undefined) succeeded.push(uidOf(pod));
-    } else if ((isFinished(pod) || endingCondition === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
+      if (indexAccounting === undefined) succeeded.push(uidOf(pod));
+    } else if ((isFinished(pod) || endingCondition === 'FailureTarget') && matchFailurePolicy(job, pod).action !== 'Ignore')
       failed.push(uidOf(pod));
   }
-  const status = { ...oldStatus, ...counts, ...indexes?.status, uncountedTerminatedPods: { succeeded, failed } };
+  const status = { ...oldStatus, ...counts, ...indexAccounting?.status, uncountedTerminatedPods: { succeeded, failed } };
   return { status, release, finishedPods, retried };
 }
 
 const uidOf = ({ metadata }: Pod): string => metadata.uid ?? '';
 
 export function hasValidIndex({ spec }: Job, pod: Pod): boolean {
-  return !isIndexed(spec) || (indexOf(pod) ?? Number.POSITIVE_INFINITY) < (spec?.completions ?? 0);
+  return !isIndexed(spec) || (completionIndexOf(pod) ?? Number.POSITIVE_INFINITY) < (spec?.completions ?? 0);
 }
 
 /** Returns the number of succeeded or failed pods, including those that are still listed by uid. */
@@ -89,21 +89,21 @@ function countIndexes(
 ): Pick<PodAccounting, 'status' | 'retried'> {
   const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
   const completedIndexes = parseIndexes(job.status?.completedIndexes, completions);
-  for (const pod of finishedPods.filter(isSucceeded)) completedIndexes.add(indexOf(pod) ?? 0);
+  for (const pod of finishedPods.filter(isSucceeded)) completedIndexes.add(completionIndexOf(pod) ?? 0);
   const status = { succeeded: completedIndexes.size, completedIndexes: formatIndexes(completedIndexes) };
   const retried = new Map<number, Pod>();
   if (limit === undefined) return { status, retried };
   const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
   const failedPods = finishedPods.filter((pod) => !isSucceeded(pod));
   for (const pod of failedPods.sort((a, b) => readFailureCounts(a).all - readFailureCounts(b).all)) {
-    const { action } = judgeFailure(job, pod);
-    const index = indexOf(pod) ?? 0;
+    const { action } = matchFailurePolicy(job, pod);
+    const index = completionIndexOf(pod) ?? 0;
     if (action === 'FailIndex' || (action !== 'Ignore' && readFailureCounts(pod).counted >= limit))
       failedIndexes.add(index);
     else retried.set(index, pod);
   }
   for (const index of completedIndexes) failedIndexes.delete(index);
-  for (const index of [...completedIndexes, ...failedIndexes, ...activePods.flatMap((pod) => indexOf(pod) ?? [])])
+  for (const index of [...completedIndexes, ...failedIndexes, ...activePods.flatMap((pod) => completionIndexOf(pod) ?? [])])
     retried.delete(index);
   return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, retried };
 }

@@ -1,7 +1,7 @@
 import type { Job, Pod } from '@kubelab/api';
 import { readyCondition } from '../../pods.js';
 import { indexFailureKey, indexIgnoredKey } from './job-indexes.js';
-import { isSucceeded, judgeFailure } from './job-policy.js';
+import { isSucceeded, matchFailurePolicy } from './job-policy.js';
 
 /**
  * The delay after the first failure, the second, and so on. The last delay applies to all further failures.
@@ -35,12 +35,12 @@ export class Backoff {
    */
   readonly #failureTimesMs = new Map<string | undefined, number>();
 
-  note(finishedPods: readonly Pod[]): void {
+  recordFinished(finishedPods: readonly Pod[]): void {
     for (const pod of [...finishedPods].sort((a, b) => finishTimeMsOf(a) - finishTimeMsOf(b))) {
       if (isSucceeded(pod)) this.#failureTimesMs.clear();
       else this.#failureTimesMs.set(pod.metadata.uid, finishTimeMsOf(pod));
-      const [oldest] = this.#failureTimesMs.keys();
-      if (this.#failureTimesMs.size > delaysMs.length) this.#failureTimesMs.delete(oldest);
+      const [oldestUid] = this.#failureTimesMs.keys();
+      if (this.#failureTimesMs.size > delaysMs.length) this.#failureTimesMs.delete(oldestUid);
     }
   }
 
@@ -72,7 +72,7 @@ export function failureAnnotations(job: Job, failedPod: Pod | undefined): Record
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   if (failedPod === undefined) return { [indexFailureKey]: '0' };
   let { counted, ignored } = readFailureCounts(failedPod);
-  if (judgeFailure(job, failedPod).action === 'Ignore') ignored += 1;
+  if (matchFailurePolicy(job, failedPod).action === 'Ignore') ignored += 1;
   else counted += 1;
   return {
     [indexFailureKey]: String(counted),

@@ -3,7 +3,7 @@ import { isTrue, withCondition } from '../../common/conditions.js';
 import { isActive } from '../../pods.js';
 import { type EndingCondition, type PodAccounting, totalOf } from './job-accounting.js';
 import { parseIndexes } from './job-indexes.js';
-import { isSucceeded, judgeFailure, meetsSuccessPolicy, restartsOf } from './job-policy.js';
+import { isSucceeded, matchFailurePolicy, matchSuccessPolicy, restartsOf } from './job-policy.js';
 
 export interface JobOutcome {
   readonly type: EndingCondition;
@@ -33,7 +33,7 @@ export function msUntilDeadline({ spec }: Job, { startTime }: JobStatus, nowMs: 
  * Decides whether a Job has failed or succeeded, or returns undefined if it is still running. An outcome that
  * is already in the status is final. Failure takes precedence over success.
  */
-export function outcomeOf(
+export function decideOutcome(
   job: Job,
   pods: readonly Pod[],
   { status, finishedPods }: PodAccounting,
@@ -45,7 +45,7 @@ export function outcomeOf(
   const { backoffLimit = 6, completions, maxFailedIndexes, template } = job.spec ?? {};
   const failJobMatch = finishedPods
     .filter((pod) => !isSucceeded(pod))
-    .map((pod) => judgeFailure(job, pod))
+    .map((pod) => matchFailurePolicy(job, pod))
     .find(({ action }) => action === 'FailJob');
   if (failJobMatch !== undefined) return makeFailure('PodFailurePolicy', failJobMatch.message);
   const restarts = template?.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
@@ -63,7 +63,7 @@ export function outcomeOf(
     );
   if (failedIndexes.size > 0 && completedIndexes.size + failedIndexes.size >= (completions ?? 0))
     return makeFailure('FailedIndexes', 'Job has failed indexes');
-  const rule = meetsSuccessPolicy(job.spec, completedIndexes);
+  const rule = matchSuccessPolicy(job.spec, completedIndexes);
   if (rule !== undefined) return success('SuccessPolicy', rule);
   if (totalOf(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;
   return success('CompletionsReached', 'Reached expected number of succeeded pods');

@@ -11,7 +11,7 @@ import {
 } from './job-accounting.js';
 import { failureAnnotations, indexBackoffEndMs } from './job-backoff.js';
 import { completionIndexKey, parseIndexes } from './job-indexes.js';
-import { indexOf, isIndexed, replacesOnlyFailed } from './job-policy.js';
+import { completionIndexOf, isIndexed, replacesOnlyFailed } from './job-policy.js';
 
 /** The apiserver shortens a longer generateName, which would cut off the index. */
 const prefixLengthMax = 58;
@@ -46,12 +46,12 @@ export function planPods(
   const missingCount = Math.min(desiredCount - occupyingPods.length, burstMax);
   if (missingCount <= 0 || remove.length > 0) return { remove };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { requeueAfterMs: backoffEndMs - nowMs };
-  if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => newPod(job)) };
+  if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => buildPod(job)) };
   const indexes = pendingIndexes(job, accounting, occupyingPods, missingCount);
   const waitMs = (index: number) => indexBackoffEndMs(accounting.retried.get(index)) - nowMs;
   const dueIndexes = indexes.filter((index) => waitMs(index) <= 0);
   if (dueIndexes.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(waitMs)) };
-  return { podsToCreate: dueIndexes.map((index) => newPod(job, index, accounting.retried.get(index))) };
+  return { podsToCreate: dueIndexes.map((index) => buildPod(job, index, accounting.retried.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
@@ -59,7 +59,7 @@ function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] 
   const retainedSlots = new Set<Pod | number | undefined>();
   const excessPods: Pod[] = [];
   for (const pod of sortForDeletion(active).reverse()) {
-    const slot = isIndexed(job.spec) ? indexOf(pod) : pod;
+    const slot = isIndexed(job.spec) ? completionIndexOf(pod) : pod;
     if (retainedSlots.size < desiredCount && !retainedSlots.has(slot) && hasValidIndex(job, pod)) retainedSlots.add(slot);
     else excessPods.push(pod);
   }
@@ -72,14 +72,14 @@ function pendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: read
   const taken = new Set([
     ...parseIndexes(status.completedIndexes, indexCount),
     ...parseIndexes(status.failedIndexes, indexCount),
-    ...occupyingPods.map(indexOf),
+    ...occupyingPods.map(completionIndexOf),
   ]);
   const freeIndexes: number[] = [];
   for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1) if (!taken.has(index)) freeIndexes.push(index);
   return freeIndexes;
 }
 
-function newPod(job: Job, index?: number, predecessor?: Pod): Pod {
+function buildPod(job: Job, index?: number, predecessor?: Pod): Pod {
   const template = job.spec?.template;
   const basePod = podFromTemplate(job, jobKind, template);
   const finalizers = isTracked(basePod)
@@ -89,16 +89,16 @@ function newPod(job: Job, index?: number, predecessor?: Pod): Pod {
   if (index === undefined || basePod.spec === undefined) return { ...basePod, metadata };
   const name = `${job.metadata.name}-${index}`;
   const suffix = `-${index}-`;
-  const identity = { [completionIndexKey]: String(index) };
+  const indexEntry = { [completionIndexKey]: String(index) };
   return {
     ...basePod,
     metadata: {
       ...metadata,
       generateName: job.metadata.name.slice(0, prefixLengthMax - suffix.length) + suffix,
-      labels: { ...metadata.labels, ...identity },
+      labels: { ...metadata.labels, ...indexEntry },
       annotations: {
         ...metadata.annotations,
-        ...identity,
+        ...indexEntry,
         ...failureAnnotations(job, predecessor),
       },
     },

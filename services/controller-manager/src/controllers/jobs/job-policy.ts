@@ -20,7 +20,7 @@ export function isFailed(job: Job, pod: Pod): boolean {
   return pod.metadata.deletionTimestamp !== undefined && !isSucceeded(pod);
 }
 
-export function indexOf(pod: Pod): number | undefined {
+export function completionIndexOf(pod: Pod): number | undefined {
   const text = pod.metadata.annotations?.[completionIndexKey];
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined;
 }
@@ -33,7 +33,7 @@ export interface FailurePolicyResult {
 /**
  * Returns the result of the podFailurePolicy for a failed pod (KEP-3329). The first matching rule applies.
  */
-export function judgeFailure(job: Job, pod: Pod): FailurePolicyResult {
+export function matchFailurePolicy(job: Job, pod: Pod): FailurePolicyResult {
   const rules = job.spec?.podFailurePolicy?.rules ?? [];
   for (const [ruleIndex, rule] of rules.entries()) {
     const message = matchRule(rule, pod, ruleIndex);
@@ -74,7 +74,7 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, ruleIndex: number): str
  * Returns a message that names the successPolicy rule by which an Indexed job has succeeded (KEP-3998), or
  * undefined.
  */
-export function meetsSuccessPolicy(
+export function matchSuccessPolicy(
   spec: JobSpec | undefined,
   completedIndexes: ReadonlySet<number>,
 ): string | undefined {
@@ -85,8 +85,8 @@ export function meetsSuccessPolicy(
         : parseIndexes(rule.succeededIndexes, spec?.completions ?? 0);
     const succeededCount =
       requiredIndexes === undefined ? completedIndexes.size : [...requiredIndexes].filter((index) => completedIndexes.has(index)).length;
-    const needed = rule.succeededCount ?? requiredIndexes?.size ?? Number.POSITIVE_INFINITY;
-    if (succeededCount >= needed) return `Matched rules at index ${ruleIndex}`;
+    const requiredCount = rule.succeededCount ?? requiredIndexes?.size ?? Number.POSITIVE_INFINITY;
+    if (succeededCount >= requiredCount) return `Matched rules at index ${ruleIndex}`;
   }
   return undefined;
 }

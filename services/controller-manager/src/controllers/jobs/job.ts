@@ -36,7 +36,7 @@ import {
   msUntilDeadline,
   finalConditionOf,
   type JobOutcome,
-  outcomeOf,
+  decideOutcome,
   withOutcome,
   withSuspension,
 } from './job-conditions.js';
@@ -77,7 +77,7 @@ class JobManager {
    * Cached Jobs that are older than this controller's last status write. Their stale counts would rerun
    * finished pods.
    */
-  readonly #outdated = new WeakSet<Job>();
+  readonly #staleJobs = new WeakSet<Job>();
 
   constructor(context: ControllerContext, queue: WorkQueue) {
     this.#context = context;
@@ -133,7 +133,7 @@ class JobManager {
         callContext,
       );
     const job = this.#jobs.get(key);
-    if (job === undefined || !isManagedHere(job) || this.#outdated.has(job)) return undefined;
+    if (job === undefined || !isManagedHere(job) || this.#staleJobs.has(job)) return undefined;
     if (finalConditionOf(job) !== undefined) {
       await releasePods(
         context,
@@ -150,7 +150,7 @@ class JobManager {
     const nowMs = context.world.clock.nowMs();
     const snapshot = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
     const accounting = countPods(job, pods);
-    const verdict = outcomeOf(job, pods, accounting, nowMs);
+    const verdict = decideOutcome(job, pods, accounting, nowMs);
     const failure = await (verdict === undefined
       ? this.#syncRunningJob(snapshot, accounting, callContext)
       : this.#finishJob(snapshot, verdict, callContext));
@@ -168,9 +168,9 @@ class JobManager {
     const key = keyOf(job);
     const backoff = this.#backoffs.get(key) ?? new Backoff();
     this.#backoffs.set(key, backoff);
-    backoff.note(accounting.finishedPods);
-    const mayChange = settled && job.metadata.deletionTimestamp === undefined;
-    const plan = mayChange ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs }) : {};
+    backoff.recordFinished(accounting.finishedPods);
+    const mayChangePods = settled && job.metadata.deletionTimestamp === undefined;
+    const plan = mayChangePods ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs }) : {};
     const removed = new Set(plan.remove);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removed].filter(isTracked), callContext);
@@ -235,10 +235,10 @@ class JobManager {
       .filter((pod) => !isTerminating(pod));
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, createdCount, uids, context.world.clock.monotonicMs());
-    const notDeleted = await deletePods(context, job, toDelete, callContext, (uid) =>
+    const deleteError = await deletePods(context, job, toDelete, callContext, (uid) =>
       this.#expectations.deletionObserved(key, uid),
     );
-    const notCreated = await slowStart(
+    const createError = await slowStart(
       podsToCreate,
       callContext,
       (pod, podCall) => createPod(context, job, pod, podCall),
@@ -247,7 +247,7 @@ class JobManager {
         this.#expectations.creationObserved(key);
       },
     );
-    return { createdCount, failure: notDeleted ?? notCreated };
+    return { createdCount, failure: deleteError ?? createError };
   }
 
   /**
@@ -257,7 +257,7 @@ class JobManager {
   async #writeStatus(job: Job, status: JobStatus, callContext: CallContext): Promise<void> {
     if (sameStatus(jobKind, status, job.status)) return;
     const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, callContext);
-    if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#outdated.add(job);
+    if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#staleJobs.add(job);
     const oldConditions = job.status?.conditions;
     for (const condition of status.conditions ?? []) {
       const event = eventOf(condition);

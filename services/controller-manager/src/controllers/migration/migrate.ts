@@ -121,17 +121,17 @@ async function updateCrdStatus(
   const crdClient = client.for<CustomResourceDefinition>(crdKind);
   const definition = await crdClient.get(undefined, initialMetadata.name, callContext);
   const { uid, generation } = definition.metadata;
-  const isSame = uid === initialMetadata.uid && generation === initialMetadata.generation;
+  const isUnchanged = uid === initialMetadata.uid && generation === initialMetadata.generation;
   const condition = {
     type: 'StorageMigrating',
     status: type === 'Running' ? 'True' : 'False',
     reason: `Migration${type}`,
-    message: isSame ? message : `${message}; the stored versions stay, because the definition has changed`,
+    message: isUnchanged ? message : `${message}; the stored versions stay, because the definition has changed`,
     observedGeneration: generation,
   };
   const conditions = withCondition(definition.status?.conditions, condition, world.clock.nowMs());
   const status = { ...definition.status, conditions };
-  if (type === 'Succeeded' && isSame)
+  if (type === 'Succeeded' && isUnchanged)
     status.storedVersions = definition.spec?.versions
       .filter(({ storage }) => storage)
       .map(({ name }) => name);

@@ -19,8 +19,8 @@ export const storageVersionMigrator: Controller = {
     });
     return async (name, callContext) => {
       const migration = migrations.get(name);
-      const isOver = ['Succeeded', 'Failed'].some((type) => isTrue(migration?.status?.conditions, type));
-      return migration === undefined || isOver ? undefined : migrate(context, migration, callContext);
+      const isFinished = ['Succeeded', 'Failed'].some((type) => isTrue(migration?.status?.conditions, type));
+      return migration === undefined || isFinished ? undefined : migrate(context, migration, callContext);
     };
   },
 };

@@ -5,7 +5,7 @@ type Conditions = NonNullable<NamespaceStatus['conditions']>;
 
 /** The remaining content of a namespace: the number of objects by kind, and by finalizer. */
 export interface NamespaceContent {
-  readonly kinds: Map<string, number>;
+  readonly countsByKind: Map<string, number>;
   readonly countsByFinalizer: Map<string, number>;
   /** Errors of kinds that could not be listed or deleted. */
   readonly failures: Error[];
@@ -21,7 +21,7 @@ export function whilePodsRemain(namespace: string, areOverdue: boolean): Namespa
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
   );
-  return { kinds: new Map(), countsByFinalizer: new Map(), failures: areOverdue ? [failure] : [] };
+  return { countsByKind: new Map(), countsByFinalizer: new Map(), failures: areOverdue ? [failure] : [] };
 }
 
 /** The reason and message of each condition when there is no problem, as in Kubernetes. */
@@ -45,9 +45,9 @@ const okConditions: readonly (readonly [type: string, reason: string, message: s
  * Computes the conditions that explain why a terminating namespace still exists, as shown by `kubectl
  * describe namespace`. Pure.
  */
-export function namespaceConditions(
+export function computeNamespaceConditions(
   currentConditions: Conditions | undefined,
-  { kinds, countsByFinalizer, failures, undiscovered = [] }: NamespaceContent,
+  { countsByKind, countsByFinalizer, failures, undiscovered = [] }: NamespaceContent,
   nowMs: number,
 ): Conditions {
   const problems = new Map<string, readonly [reason: string, message: string]>();
@@ -65,8 +65,8 @@ export function namespaceConditions(
     const message = `Failed to delete all resource types, ${failures.length} remaining: ${details}`;
     problems.set('NamespaceDeletionContentFailure', ['ContentDeletionFailed', message]);
   }
-  if (kinds.size > 0) {
-    const message = `Some resources are remaining: ${formatCounts(kinds, 'has')}`;
+  if (countsByKind.size > 0) {
+    const message = `Some resources are remaining: ${formatCounts(countsByKind, 'has')}`;
     problems.set('NamespaceContentRemaining', ['SomeResourcesRemain', message]);
   }
   if (countsByFinalizer.size > 0) {
@@ -74,8 +74,8 @@ export function namespaceConditions(
     problems.set('NamespaceFinalizersRemaining', ['SomeFinalizersRemain', message]);
   }
   let conditions = currentConditions ?? [];
-  for (const [type, ...ok] of okConditions) {
-    const [reason, message] = problems.get(type) ?? ok;
+  for (const [type, ...okReasonAndMessage] of okConditions) {
+    const [reason, message] = problems.get(type) ?? okReasonAndMessage;
     const status = problems.has(type) ? 'True' : 'False';
     conditions = withCondition(conditions, { type, status, reason, message }, nowMs);
   }

@@ -70,15 +70,15 @@ export const rootCaPublisher: Controller = {
   name: 'root-ca-publisher',
   workers: 1,
   start: (context, queue) => {
-    const maps = context.informer<ConfigMap>(configMapKind);
+    const configMaps = context.informer<ConfigMap>(configMapKind);
     onActiveNamespace(context, (name) => queue.add(name));
-    const enqueueIfRootCa = (map: ConfigMap) =>
-      map.metadata.name === rootCaName && queue.add(map.metadata.namespace ?? '');
-    maps.addHandlers({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
+    const enqueueIfRootCa = (configMap: ConfigMap) =>
+      configMap.metadata.name === rootCaName && queue.add(configMap.metadata.namespace ?? '');
+    configMaps.addHandlers({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
     return async (namespace, callContext) => {
       if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
       const data = { 'ca.crt': context.options.caPem };
-      const existingConfigMap = maps.get(`${namespace}/${rootCaName}`);
+      const existingConfigMap = configMaps.get(`${namespace}/${rootCaName}`);
       const client = context.client.for<ConfigMap>(configMapKind);
       const annotations = { ...existingConfigMap?.metadata.annotations, [descriptionAnnotation]: rootCaDescription };
       const metadata = { ...existingConfigMap?.metadata, name: rootCaName, namespace, annotations };

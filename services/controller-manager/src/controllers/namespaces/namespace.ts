@@ -17,14 +17,14 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { listCustomKinds } from '../../custom-kinds.js';
 import { apiServiceKind } from '../../kinds.js';
-import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './namespace-conditions.js';
+import { type NamespaceContent, computeNamespaceConditions, whilePodsRemain } from './namespace-conditions.js';
 
 const requeueMinMs = 500;
 /** The longest delay before the next check while finalizers remain, as in Kubernetes. */
 const requeueMaxMs = 8_000;
 const finalizer = 'kubernetes';
 
-const isEmpty = ({ kinds: remainingContent, failures }: NamespaceContent) => remainingContent.size + failures.length === 0;
+const isEmpty = ({ countsByKind: remainingContent, failures }: NamespaceContent) => remainingContent.size + failures.length === 0;
 
 /**
  * Deletes the content of a terminating namespace, kind by kind, and removes its
@@ -41,8 +41,8 @@ export const namespaceController: Controller = {
       // React only to the beginning of the deletion, because the controller's own status writes must not
       // trigger an immediate reconciliation.
       changed: (namespace, old, trace) => {
-        const isNew = old?.metadata.deletionTimestamp === undefined;
-        if (namespace.metadata.deletionTimestamp === undefined || !isNew) return;
+        const wasActive = old?.metadata.deletionTimestamp === undefined;
+        if (namespace.metadata.deletionTimestamp === undefined || !wasActive) return;
         const delayMs = timingsOf(context.world).namespaceDeletionDelayMs;
         if (delayMs === 0) queue.add(namespace.metadata.name, trace);
         else queue.addAfter(namespace.metadata.name, delayMs, trace);
@@ -64,14 +64,14 @@ async function reconcile(
   const nonPodKinds = [...kindsOf(context.world), ...listCustomKinds(context), ...discovery.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
-  const remainingContent: NamespaceContent = { kinds: new Map(), countsByFinalizer: new Map(), failures: [] };
+  const remainingContent: NamespaceContent = { countsByKind: new Map(), countsByFinalizer: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
   // delete.
   let deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   while (deletedCount > 0 && isEmpty(remainingContent)) deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
-  const reported = remainingContent.kinds.has('pods.')
+  const reported = remainingContent.countsByKind.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, remainingContent, waitedMs))
     : remainingContent;
   const latestNamespace = await writeConditions(
@@ -121,7 +121,7 @@ async function deleteContent(
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
   let deletedCount = await deleteObjectsOfKind(context, namespace, podKind, remainingContent, callContext);
-  if (remainingContent.kinds.size > 0) return deletedCount;
+  if (remainingContent.countsByKind.size > 0) return deletedCount;
   for (const kind of nonPodKinds) deletedCount += await deleteObjectsOfKind(context, namespace, kind, remainingContent, callContext);
   return deletedCount;
 }
@@ -142,17 +142,17 @@ async function deleteObjectsOfKind(
       return 0;
     }
     const { items } = await client.list({ namespace }, callContext);
-    const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    if (live.length > 0) await deleteAll(client, namespace, live, callContext);
-    const remaining = live.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
+    const liveObjects = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    if (liveObjects.length > 0) await deleteAll(client, namespace, liveObjects, callContext);
+    const remaining = liveObjects.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remaining) {
-      increment(remainingContent.kinds, `${kind.resource}.${kind.group}`);
+      increment(remainingContent.countsByKind, `${kind.resource}.${kind.group}`);
       for (const finalizerName of metadata.finalizers ?? []) increment(remainingContent.countsByFinalizer, finalizerName);
     }
-    return live.length;
+    return liveObjects.length;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (!isNotFound(error) || !(await isRemoved(context, kind, callContext))) remainingContent.failures.push(error);
+    if (!isNotFound(error) || !(await isKindRemoved(context, kind, callContext))) remainingContent.failures.push(error);
     return 0;
   }
 }
@@ -176,7 +176,7 @@ async function deleteAll(
  * Whether a custom kind no longer exists. A 404 from a list request does not prove that, because it can also
  * occur while the CRD is being updated.
  */
-async function isRemoved(
+async function isKindRemoved(
   { client }: ControllerContext,
   { resource, group }: KindInfo,
   callContext: CallContext,
@@ -193,7 +193,7 @@ async function writeConditions(
   callContext: CallContext,
 ): Promise<Namespace> {
   const currentConditions = namespace.status?.conditions;
-  const conditions = namespaceConditions(currentConditions, content, context.world.clock.nowMs());
+  const conditions = computeNamespaceConditions(currentConditions, content, context.world.clock.nowMs());
   if (deepEqual(conditions, currentConditions)) return namespace;
   const updatedNamespace = { ...namespace, status: { ...namespace.status, conditions } };
   return (

@@ -51,7 +51,7 @@ export function zoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
 export class EvictionRateLimiter {
   readonly #world: World;
   /** The earliest time of the next node eviction, by zone. Past times are removed. */
-  readonly #nextAtMs = new Map<string, number>();
+  readonly #nextEvictionAtMs = new Map<string, number>();
 
   constructor(world: World) {
     this.#world = world;
@@ -59,7 +59,7 @@ export class EvictionRateLimiter {
 
   /** The number of zones whose last eviction is remembered. */
   get zoneCount(): number {
-    return this.#nextAtMs.size;
+    return this.#nextEvictionAtMs.size;
   }
 
   /** Returns whether the node's pods may be evicted now. If so, the zone's next node has to wait. */
@@ -67,9 +67,9 @@ export class EvictionRateLimiter {
     const zone = zoneOf(node);
     const perSecond = evictionsPerSecond(zone, nodes);
     const nowMs = this.#world.clock.monotonicMs();
-    if (perSecond === 0 || nowMs < (this.#nextAtMs.get(zone) ?? 0)) return false;
-    for (const [otherZone, atMs] of this.#nextAtMs) if (atMs <= nowMs) this.#nextAtMs.delete(otherZone);
-    this.#nextAtMs.set(zone, nowMs + 1_000 / perSecond);
+    if (perSecond === 0 || nowMs < (this.#nextEvictionAtMs.get(zone) ?? 0)) return false;
+    for (const [otherZone, atMs] of this.#nextEvictionAtMs) if (atMs <= nowMs) this.#nextEvictionAtMs.delete(otherZone);
+    this.#nextEvictionAtMs.set(zone, nowMs + 1_000 / perSecond);
     return true;
   }
 }

@@ -15,7 +15,7 @@ const twoRenewalsMs = 20_000;
  */
 const watchesMax = 256;
 
-export interface NodeLimits {
+export interface NodeTimeouts {
   /** The longest time without a heartbeat. */
   readonly silenceMs: number;
   /** The time for a kubelet that has exited to start again. */
@@ -26,7 +26,7 @@ export interface NodeLimits {
  * If the user sets only the limit for heartbeats, it also applies to a kubelet's restart, so no node counts
  * as lost before that limit.
  */
-export function nodeLimits({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeLimits {
+export function resolveNodeTimeouts({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeTimeouts {
   const isDefault = nodeMonitorGraceMs === nodeMonitorGraceMsDefault;
   const restartMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
   return { silenceMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartMs };
@@ -36,7 +36,7 @@ interface Heartbeat {
   /** Time of this controller's monotonic clock. */
   readonly atMs: number;
   /** The same moment in ObservedTime, which leaves out periods in which this process did not run. */
-  readonly observedMs: number;
+  readonly observedAtMs: number;
 }
 
 interface WatchedKubelet {
@@ -52,22 +52,22 @@ interface WatchedKubelet {
  */
 export class NodeHeartbeats {
   readonly #context: Pick<ControllerContext, 'world' | 'watchProcess'>;
-  readonly #limits: NodeLimits;
+  readonly #limits: NodeTimeouts;
   readonly #onExit: ((node: string) => void) | undefined;
   readonly #observedTime: ObservedTime;
   readonly #heartbeats = new Map<string, Heartbeat>();
   /** By address, because hollow nodes share a kubelet. */
-  readonly #kubelets = new Map<string, WatchedKubelet>();
+  readonly #kubeletsByAddress = new Map<string, WatchedKubelet>();
   readonly #addressesByNode = new Map<string, string>();
-  #lastLeaseEventMs = 0;
+  #lastLeaseEventAtMs = 0;
   #stopped = false;
 
-  /** `lookEveryMs` is the interval at which lossOf() is called for each node. */
+  /** `checkIntervalMs` is the interval at which lossReasonOf() is called for each node. */
   constructor(
     context: Pick<ControllerContext, 'world' | 'watchProcess'>,
     options: {
-      readonly limits: NodeLimits;
-      readonly lookEveryMs: number;
+      readonly limits: NodeTimeouts;
+      readonly checkIntervalMs: number;
       /** Called immediately for each node whose kubelet exits. */
       readonly onKubeletExit?: (node: string) => void;
     },
@@ -75,17 +75,17 @@ export class NodeHeartbeats {
     this.#context = context;
     this.#limits = options.limits;
     this.#onExit = options.onKubeletExit;
-    this.#observedTime = new ObservedTime(context.world.clock, options.lookEveryMs);
+    this.#observedTime = new ObservedTime(context.world.clock, options.checkIntervalMs);
   }
 
   /** Called for every event of the watch on leases. */
-  noteLeaseEvent(): void {
-    this.#lastLeaseEventMs = this.#observedTime.look();
+  recordLeaseEvent(): void {
+    this.#lastLeaseEventAtMs = this.#observedTime.sample();
   }
 
   /** Called whenever the node renews its Lease or posts its status. */
-  noteHeartbeat(name: string): void {
-    const heartbeat = { atMs: this.#context.world.clock.monotonicMs(), observedMs: this.#observedTime.look() };
+  recordHeartbeat(name: string): void {
+    const heartbeat = { atMs: this.#context.world.clock.monotonicMs(), observedAtMs: this.#observedTime.sample() };
     this.#heartbeats.set(name, heartbeat);
     void this.#backdateIfLate(name, heartbeat);
   }
@@ -96,7 +96,7 @@ export class NodeHeartbeats {
    * restart.
    */
   async #backdateIfLate(name: string, heartbeat: Heartbeat): Promise<void> {
-    const watch = this.#kubelets.get(this.#addressesByNode.get(name) ?? '')?.watch;
+    const watch = this.#kubeletsByAddress.get(this.#addressesByNode.get(name) ?? '')?.watch;
     if (watch?.exitedAtMs === undefined || !watch.hasResponded) return;
     const { exitedAtMs } = watch;
     if (heartbeat.atMs - exitedAtMs > this.#limits.restartMs) return;
@@ -108,16 +108,16 @@ export class NodeHeartbeats {
    * Returns why the node is lost: its kubelet has exited ('ended') or sends no heartbeats ('silent'). Returns
    * undefined for a healthy node.
    */
-  lossOf(node: Node): 'ended' | 'silent' | undefined {
+  lossReasonOf(node: Node): 'ended' | 'silent' | undefined {
     const { name } = node.metadata;
-    this.#observedTime.look();
+    this.#observedTime.sample();
     const heartbeat = this.#heartbeats.get(name);
     const watch = this.#watch(node);
     if (heartbeat === undefined) {
-      this.noteHeartbeat(name);
+      this.recordHeartbeat(name);
       return undefined;
     }
-    const silentMs = this.#lastLeaseEventMs - heartbeat.observedMs;
+    const silentMs = this.#lastLeaseEventAtMs - heartbeat.observedAtMs;
     if (this.#hasExited(heartbeat, watch)) return 'ended';
     return silentMs > this.#limits.silenceMs ? 'silent' : undefined;
   }
@@ -141,8 +141,8 @@ export class NodeHeartbeats {
 
   stop(): void {
     this.#stopped = true;
-    for (const { watch } of this.#kubelets.values()) watch.close();
-    this.#kubelets.clear();
+    for (const { watch } of this.#kubeletsByAddress.values()) watch.close();
+    this.#kubeletsByAddress.clear();
     this.#addressesByNode.clear();
   }
 
@@ -158,29 +158,29 @@ export class NodeHeartbeats {
     const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
     const kubeletAddress = `${host}:${port}`;
     if (this.#addressesByNode.get(name) !== kubeletAddress) this.#unwatch(name);
-    const watchedKubelet = this.#kubelets.get(kubeletAddress);
-    const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubelets.size < watchesMax;
+    const watchedKubelet = this.#kubeletsByAddress.get(kubeletAddress);
+    const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubeletsByAddress.size < watchesMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
     const onExit = () => {
-      const kubelet = this.#kubelets.get(kubeletAddress);
-      for (const lost of kubelet?.watch.hasResponded === true ? kubelet.nodes : []) this.#onExit?.(lost);
+      const kubelet = this.#kubeletsByAddress.get(kubeletAddress);
+      for (const nodeName of kubelet?.watch.hasResponded === true ? kubelet.nodes : []) this.#onExit?.(nodeName);
     };
     const watch = watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, onExit });
     if (watch === undefined) return undefined;
     const kubelet = watchedKubelet ?? { watch, nodes: new Set() };
     kubelet.nodes.add(name);
-    this.#kubelets.set(kubeletAddress, kubelet);
+    this.#kubeletsByAddress.set(kubeletAddress, kubelet);
     this.#addressesByNode.set(name, kubeletAddress);
     return watch;
   }
 
   #unwatch(name: string): void {
     const kubeletAddress = this.#addressesByNode.get(name) ?? '';
-    const kubelet = this.#kubelets.get(kubeletAddress);
+    const kubelet = this.#kubeletsByAddress.get(kubeletAddress);
     this.#addressesByNode.delete(name);
     kubelet?.nodes.delete(name);
     if (kubelet === undefined || kubelet.nodes.size > 0) return;
     kubelet.watch.close();
-    this.#kubelets.delete(kubeletAddress);
+    this.#kubeletsByAddress.delete(kubeletAddress);
   }
 }

@@ -4,7 +4,7 @@ import {
   type ConfigMap,
   configMapKind,
   containsCidr,
-  joinConfig,
+  joinConfigMap,
   type Node,
   nodeKind,
   parseCidr,
@@ -15,11 +15,11 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
 import { recordNodeEvent } from './node-lifecycle.js';
 
-const nodePrefix = 24;
-const nodeSize = 2 ** (32 - nodePrefix);
+const nodePrefixLength = 24;
+const addressesPerNode = 2 ** (32 - nodePrefixLength);
 /** Limit of subnets of a range that are tried. */
 const subnetsMax = 4_096;
-const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
+const configKey = `${joinConfigMap.namespace}/${joinConfigMap.name}`;
 
 /**
  * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search wraps around, and begins after
@@ -27,16 +27,16 @@ const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
  */
 export function findFreePodCidr(range: string, taken: readonly string[], lastAssignedCidr = ''): string | undefined {
   const whole = parseCidr(range);
-  if (whole?.address.version !== 4 || whole.prefix > nodePrefix) return undefined;
+  if (whole?.address.version !== 4 || whole.prefix > nodePrefixLength) return undefined;
   const usedSubnets = taken.flatMap((text) => parseCidr(text) ?? []);
-  const overlaps = (subnet: Cidr) =>
+  const overlapsUsedSubnet = (subnet: Cidr) =>
     usedSubnets.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
-  const length = Math.min(subnetsMax, sizeOfCidr(whole) / nodeSize);
-  const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * nodeSize)}/${nodePrefix}`);
+  const length = Math.min(subnetsMax, sizeOfCidr(whole) / addressesPerNode);
+  const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * addressesPerNode)}/${nodePrefixLength}`);
   const startIndex = subnets.indexOf(lastAssignedCidr) + 1;
   return [...subnets.slice(startIndex), ...subnets.slice(0, startIndex)].find((text) => {
     const subnet = parseCidr(text);
-    return subnet !== undefined && !overlaps(subnet);
+    return subnet !== undefined && !overlapsUsedSubnet(subnet);
   });
 }
 
@@ -52,17 +52,17 @@ export const nodeIpamController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
-    const maps = context.informer<ConfigMap>(configMapKind);
+    const configMaps = context.informer<ConfigMap>(configMapKind);
     /**
      * The CIDRs that this controller has assigned, by node name. The informer may not have reported them yet.
      */
     const assignedCidrs = new Map<string, string>();
     let lastAssignedCidr = '';
     const retryAll = () => {
-      if (maps.get(configKey) === undefined) return;
+      if (configMaps.get(configKey) === undefined) return;
       for (const node of nodes.list().filter(lacksCidr)) queue.add(node.metadata.name);
     };
-    maps.addHandlers({ changed: (map) => keyOf(map) === configKey && retryAll() });
+    configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === configKey && retryAll() });
     nodes.addHandlers({
       changed: (node, _old, trace) => lacksCidr(node) && queue.add(node.metadata.name, trace),
       deleted: ({ metadata }) => {
@@ -72,7 +72,7 @@ export const nodeIpamController: Controller = {
     });
     return async (name, callContext) => {
       const node = nodes.get(name);
-      const range = maps.get(configKey)?.data?.podRange;
+      const range = configMaps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
       const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...assignedCidrs.values()];
       const podCIDR = assignedCidrs.get(name) ?? findFreePodCidr(range, taken, lastAssignedCidr);

@@ -14,7 +14,7 @@ import { type CallContext, isNotFound } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRateLimiter } from './eviction-rates.js';
-import { NodeHeartbeats, nodeLimits } from './node-heartbeats.js';
+import { NodeHeartbeats, resolveNodeTimeouts } from './node-heartbeats.js';
 import { NodeIncidentRecorder } from './node-steps.js';
 import { isReadinessNoExecute, taintsFor, unreachable } from './node-taints.js';
 
@@ -30,10 +30,10 @@ export const nodeLifecycleController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const checkEveryMs = timingsOf(context.world).nodeCheckMs;
-    const limits = nodeLimits(context.options);
+    const limits = resolveNodeTimeouts(context.options);
     const incidents = new NodeIncidentRecorder(context.tracer, limits);
     const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
-    const heartbeats = new NodeHeartbeats(context, { limits, lookEveryMs: checkEveryMs, onKubeletExit });
+    const heartbeats = new NodeHeartbeats(context, { limits, checkIntervalMs: checkEveryMs, onKubeletExit });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rates = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
@@ -46,7 +46,7 @@ export const nodeLifecycleController: Controller = {
             'RegisteredNode',
             `event: Registered Node ${node.metadata.name} in Controller`,
           );
-        if (heartbeatTimeOf(node) !== heartbeatTimeOf(oldNode)) heartbeats.noteHeartbeat(node.metadata.name);
+        if (heartbeatTimeOf(node) !== heartbeatTimeOf(oldNode)) heartbeats.recordHeartbeat(node.metadata.name);
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
@@ -62,8 +62,8 @@ export const nodeLifecycleController: Controller = {
     });
     context.informer<Lease>(leaseKind).addHandlers({
       changed: (lease) => {
-        heartbeats.noteLeaseEvent();
-        if (lease.metadata.namespace === 'kube-node-lease') heartbeats.noteHeartbeat(lease.metadata.name);
+        heartbeats.recordLeaseEvent();
+        if (lease.metadata.namespace === 'kube-node-lease') heartbeats.recordHeartbeat(lease.metadata.name);
       },
     });
     return async (name, callContext) => {
@@ -72,12 +72,12 @@ export const nodeLifecycleController: Controller = {
         heartbeats.forget(name);
         return undefined;
       }
-      const loss = heartbeats.lossOf(node);
-      if (loss === undefined && statusOf(node, 'Ready') !== 'Unknown') incidents.forget(name);
+      const lossReason = heartbeats.lossReasonOf(node);
+      if (lossReason === undefined && statusOf(node, 'Ready') !== 'Unknown') incidents.forget(name);
       const updated =
-        loss === undefined || statusOf(node, 'Ready') === 'Unknown'
+        lossReason === undefined || statusOf(node, 'Ready') === 'Unknown'
           ? node
-          : await markUnknown({ ...context, incidents }, node, podsByNode.get(name), incidents.lost(name, loss, callContext));
+          : await markUnknown({ ...context, incidents }, node, podsByNode.get(name), incidents.recordLoss(name, lossReason, callContext));
       await syncNode({ ...context, incidents }, updated, rates, incidents.withLossTrace(name, callContext));
       return { requeueAfterMs: checkEveryMs };
     };
@@ -117,7 +117,7 @@ async function markUnknown(
     reason: 'NodeStatusUnknown',
     message: 'Kubelet stopped posting node status.',
   };
-  const neverUpdated = {
+  const neverPostedFields = {
     ...unknown,
     reason: 'NodeStatusNeverUpdated',
     message: 'Kubelet never posted node status.',
@@ -129,7 +129,7 @@ async function markUnknown(
     ),
     ...conditionTypes
       .filter((type) => statusOf(node, type) === undefined)
-      .map((type) => ({ type, lastHeartbeatTime, ...neverUpdated })),
+      .map((type) => ({ type, lastHeartbeatTime, ...neverPostedFields })),
   ];
   if (statusOf(node, 'Ready') === 'True')
     recordNodeEvent(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
@@ -138,7 +138,7 @@ async function markUnknown(
   const updated = await context.client
     .for<Node>(nodeKind)
     .updateStatus({ ...node, status: { ...node.status, conditions } }, callContext);
-  context.incidents.notReady(node.metadata.name, timeMs, callContext);
+  context.incidents.recordNotReady(node.metadata.name, timeMs, callContext);
   return updated;
 }
 
@@ -171,7 +171,7 @@ function statusOf(node: Node, type: string): string | undefined {
 }
 
 /** Returns the beta labels for OS and architecture that must be updated to match the stable labels. */
-function outdatedLabels({ metadata: { labels = {} } }: Node): [string, string][] {
+function betaLabelUpdatesOf({ metadata: { labels = {} } }: Node): [string, string][] {
   return ['kubernetes.io/os', 'kubernetes.io/arch'].flatMap((key) => {
     const value = labels[key];
     return value === undefined || value === labels[`beta.${key}`] ? [] : [[`beta.${key}`, value]];
@@ -193,7 +193,7 @@ async function syncNode(
   const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rates.take(node, nodes));
   if (isNotReady && !mayEvict) context.incidents.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
-  const labels = outdatedLabels(node);
+  const labels = betaLabelUpdatesOf(node);
   if (deepEqual(taints, oldTaints) && labels.length === 0) return;
   const { name, resourceVersion } = node.metadata;
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };

@@ -1,7 +1,7 @@
 import { type Pod, type Taint, tolerates } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
 import { failureCauseOf, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
-import type { NodeLimits } from './node-heartbeats.js';
+import type { NodeTimeouts } from './node-heartbeats.js';
 import { computeEvictionTime } from './taint-eviction.js';
 
 /** The default grace period of Kubernetes 1.32 and later. */
@@ -14,10 +14,10 @@ const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoE
  */
 export class NodeIncidentRecorder {
   readonly #tracer: Tracer | undefined;
-  readonly #limits: NodeLimits;
-  readonly #losses = new Map<string, { readonly trace: string; isSpared?: true; isTainted?: true }>();
+  readonly #limits: NodeTimeouts;
+  readonly #lossesByNode = new Map<string, { readonly trace: string; isEvictionDelayed?: true; isTainted?: true }>();
 
-  constructor(tracer: Tracer | undefined, limits: NodeLimits) {
+  constructor(tracer: Tracer | undefined, limits: NodeTimeouts) {
     this.#tracer = tracer;
     this.#limits = limits;
   }
@@ -41,14 +41,14 @@ export class NodeIncidentRecorder {
    * Records that a node is declared lost, and returns the traced context for the API writes that follow.
    * Repeated calls continue the same trace.
    */
-  lost(node: string, reason: 'ended' | 'silent', callContext: CallContext): CallContext {
+  recordLoss(node: string, reason: 'ended' | 'silent', callContext: CallContext): CallContext {
     const tracer = this.#tracer;
-    if (tracer === undefined || this.#losses.has(node)) return this.withLossTrace(node, callContext);
+    if (tracer === undefined || this.#lossesByNode.has(node)) return this.withLossTrace(node, callContext);
     const [subject, trace, hasExited] = [`node/${node}` as const, tracer.sampledRoot(), reason === 'ended'];
     const span = tracer.adopt('node lost', 'internal', trace, undefined);
     span?.set('k8s.object', node);
     span?.end();
-    this.#losses.set(node, { trace });
+    this.#lossesByNode.set(node, { trace });
     const inferredCause = { ...failureCauseOf(node), inferred: true, otherwise: true } as const;
     tracer.recordStep({
       kind: 'node.lost',
@@ -65,7 +65,7 @@ export class NodeIncidentRecorder {
 
   /** Continues the trace of the node's loss, if it is lost. */
   withLossTrace(node: string, callContext: CallContext): CallContext {
-    return { ...callContext, trace: this.#losses.get(node)?.trace ?? callContext.trace };
+    return { ...callContext, trace: this.#lossesByNode.get(node)?.trace ?? callContext.trace };
   }
 
   podNotReady(pod: Pod, timeMs: number | undefined, { trace }: CallContext): void {
@@ -85,7 +85,7 @@ export class NodeIncidentRecorder {
     });
   }
 
-  notReady(node: string, timeMs: number | undefined, { trace }: CallContext): void {
+  recordNotReady(node: string, timeMs: number | undefined, { trace }: CallContext): void {
     const subject = `node/${node}` as const;
     const text = `sets the condition Ready of ${node} to Unknown: the node is NotReady`;
     const causes = [{ kind: 'node.lost', subject } as const];
@@ -94,10 +94,10 @@ export class NodeIncidentRecorder {
 
   /** Records that the eviction rate limit delays the node's taint. */
   spared(node: string, { hasReadyNode }: { readonly hasReadyNode: boolean }): void {
-    const loss = this.#losses.get(node);
+    const loss = this.#lossesByNode.get(node);
     // The informer may not show the taint yet that this controller has just written.
-    if (loss === undefined || loss.isSpared || (loss.isTainted && hasReadyNode)) return;
-    loss.isSpared = true;
+    if (loss === undefined || loss.isEvictionDelayed || (loss.isTainted && hasReadyNode)) return;
+    loss.isEvictionDelayed = true;
     const subject = `node/${node}` as const;
     const reason = hasReadyNode ? 'the rate of evictions is limited' : 'no node is ready to take its pods';
     const text = `evicts nothing from ${node} for now: ${reason}`;
@@ -109,9 +109,9 @@ export class NodeIncidentRecorder {
       .filter(({ metadata, spec }) => spec?.nodeName === node && metadata.deletionTimestamp === undefined)
       .flatMap((pod) => computeEvictionTime(pod, [unreachable], () => 0) ?? []);
     const subject = `node/${node}` as const;
-    const loss = this.#losses.get(node);
+    const loss = this.#lossesByNode.get(node);
     if (loss !== undefined) loss.isTainted = true;
-    const wasDelayed = loss?.isSpared === true;
+    const wasDelayed = loss?.isEvictionDelayed === true;
     const value = 'one node in 10 s, and none while all nodes are lost';
     const wait = { setting: 'the rate of evictions', value, kubernetes: 'the same (--node-eviction-rate)' };
     this.#tracer?.recordStep({
@@ -148,7 +148,7 @@ export class NodeIncidentRecorder {
 
   /** Discards the state for a node that is ready again or was deleted. */
   forget(node: string): void {
-    this.#losses.delete(node);
+    this.#lossesByNode.delete(node);
   }
 
   removed(node: string): void {

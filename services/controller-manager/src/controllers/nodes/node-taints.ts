@@ -1,12 +1,12 @@
 import type { Node, Taint } from '@kubelab/api';
 
 export const unreachable = 'node.kubernetes.io/unreachable';
-const notReady = 'node.kubernetes.io/not-ready';
+const notReadyTaintKey = 'node.kubernetes.io/not-ready';
 const unschedulable = 'node.kubernetes.io/unschedulable';
 
 /** Maps each unhealthy node condition to its taint key (KEP-382). */
 const conditionTaints: ReadonlyMap<string, string> = new Map([
-  ['Ready=False', notReady],
+  ['Ready=False', notReadyTaintKey],
   ['Ready=Unknown', unreachable],
   ['MemoryPressure=True', 'node.kubernetes.io/memory-pressure'],
   ['DiskPressure=True', 'node.kubernetes.io/disk-pressure'],
@@ -16,7 +16,7 @@ const conditionTaints: ReadonlyMap<string, string> = new Map([
 const managedKeys = new Set([...conditionTaints.values(), unschedulable]);
 
 export function isReadinessNoExecute({ key, effect }: Taint): boolean {
-  return effect === 'NoExecute' && (key === notReady || key === unreachable);
+  return effect === 'NoExecute' && (key === notReadyTaintKey || key === unreachable);
 }
 
 /**
@@ -35,10 +35,10 @@ export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: 
   ];
   const isManaged = (taint: Taint) =>
     isReadinessNoExecute(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
-  const remaining = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || includes(desiredTaints, taint));
-  return [...remaining, ...desiredTaints.filter((taint) => !includes(remaining, taint))];
+  const remaining = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || hasTaint(desiredTaints, taint));
+  return [...remaining, ...desiredTaints.filter((taint) => !hasTaint(remaining, taint))];
 }
 
-function includes(taints: readonly Taint[], { key, effect }: Taint): boolean {
+function hasTaint(taints: readonly Taint[], { key, effect }: Taint): boolean {
   return taints.some((taint) => taint.key === key && taint.effect === effect);
 }

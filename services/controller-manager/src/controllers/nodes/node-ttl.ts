@@ -37,8 +37,8 @@ export const nodeTtlController: Controller = {
       const matchingRanges = ranges.filter(
         ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,
       );
-      const isRight = matchingRanges.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);
-      return isRight ? undefined : matchingRanges[0]?.seconds;
+      const isUpToDate = matchingRanges.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);
+      return isUpToDate ? undefined : matchingRanges[0]?.seconds;
     }
   },
 };

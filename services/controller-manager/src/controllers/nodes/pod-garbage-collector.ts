@@ -22,12 +22,12 @@ export const podGarbageCollector: Controller = {
   name: 'pod-garbage-collector',
   workers: 1,
   start: (context, queue) => {
-    const orphanGraceMs = timingsOf(context.world).orphanPodMs;
+    const orphanGraceMs = timingsOf(context.world).orphanPodGraceMs;
     const pods = context.informer<Pod>(podKind);
     const nodes = context.informer<Node>(nodeKind);
     const podsByNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
     const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
-    const isAbandoned = (pod: Pod) =>
+    const isTerminatingOutOfService = (pod: Pod) =>
       pod.metadata.deletionTimestamp !== undefined && isOutOfService(nodeOf(pod));
     nodes.addHandlers({
       changed: (node) => {
@@ -42,18 +42,18 @@ export const podGarbageCollector: Controller = {
         if ((pod.spec?.nodeName ?? '') === '') return;
         // The informer may just be behind, so check again after a delay.
         if (nodeOf(pod) === undefined) queue.addAfter(keyOf(pod), orphanGraceMs);
-        else if (isAbandoned(pod)) queue.add(keyOf(pod));
+        else if (isTerminatingOutOfService(pod)) queue.add(keyOf(pod));
       },
     });
     queue.add(sweepKey);
     return async (key, callContext) => {
       if (key === sweepKey) {
-        for (const pod of podsByNode.get('').filter(isStranded)) await failAndDelete(context, pod, false, callContext);
+        for (const pod of podsByNode.get('').filter(isTerminatingWhilePending)) await failAndDelete(context, pod, false, callContext);
         return sweepTerminated(context, callContext);
       }
       const pod = pods.get(key);
       const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;
-      if (pod !== undefined && (isOrphan || isAbandoned(pod)))
+      if (pod !== undefined && (isOrphan || isTerminatingOutOfService(pod)))
         await failAndDelete(context, pod, isOrphan, callContext);
       return undefined;
     };
@@ -64,7 +64,7 @@ export const podGarbageCollector: Controller = {
  * Whether an unscheduled pod is being deleted but is still Pending. Without a node, no kubelet gives it the
  * final phase that a Job waits for.
  */
-function isStranded({ metadata, status }: Pod): boolean {
+function isTerminatingWhilePending({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && status?.phase === 'Pending';
 }
 

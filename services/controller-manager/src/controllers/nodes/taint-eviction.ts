@@ -11,7 +11,7 @@ import {
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
 import { type Step, formatSeconds } from '@kubelab/telemetry';
 import { deleteDisruptedPod } from '../../common/disrupt.js';
-import { lostPodsOf } from '../../common/lost-pods.js';
+import { getLostPodTracker } from '../../common/lost-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
 
@@ -44,9 +44,9 @@ export const taintEvictionController: Controller = {
     const pods = context.informer<Pod>(podKind);
     const nodes = context.informer<Node>(nodeKind);
     // Starts tracking lost pods for incident reports.
-    lostPodsOf(context);
+    getLostPodTracker(context);
     const podsByNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
-    const noExecute = (node: Node | undefined) =>
+    const noExecuteTaintsOf = (node: Node | undefined) =>
       (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
     /**
      * When each taint was first observed, by node name and taint key. Used for taints without `timeAdded`.
@@ -60,26 +60,26 @@ export const taintEvictionController: Controller = {
       changed: (node, old, trace) => {
         const previousTimes = firstSeenTimes.get(node.metadata.name);
         const nowMs = context.world.clock.nowMs();
-        const taintTimes = noExecute(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
+        const taintTimes = noExecuteTaintsOf(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
         if (taintTimes.length === 0) firstSeenTimes.delete(node.metadata.name);
         else firstSeenTimes.set(node.metadata.name, new Map(taintTimes));
-        if (deepEqual(noExecute(node), noExecute(old))) return;
+        if (deepEqual(noExecuteTaintsOf(node), noExecuteTaintsOf(old))) return;
         for (const pod of podsByNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
       },
       deleted: (node) => firstSeenTimes.delete(node.metadata.name),
     });
     pods.addHandlers({
       changed: (pod, old, trace) => {
-        const isMoved = old?.spec?.nodeName !== pod.spec?.nodeName;
-        const isNew =
-          old === undefined || isMoved || !deepEqual(old.spec?.tolerations, pod.spec?.tolerations);
-        if (isNew && noExecute(nodes.get(pod.spec?.nodeName ?? '')).length > 0) queue.add(keyOf(pod), trace);
+        const hasNodeChanged = old?.spec?.nodeName !== pod.spec?.nodeName;
+        const needsCheck =
+          old === undefined || hasNodeChanged || !deepEqual(old.spec?.tolerations, pod.spec?.tolerations);
+        if (needsCheck && noExecuteTaintsOf(nodes.get(pod.spec?.nodeName ?? '')).length > 0) queue.add(keyOf(pod), trace);
       },
       deleted: cancelEviction,
     });
     return async (key, callContext) => {
       const pod = pods.get(key);
-      const taints = noExecute(nodes.get(pod?.spec?.nodeName ?? ''));
+      const taints = noExecuteTaintsOf(nodes.get(pod?.spec?.nodeName ?? ''));
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
       const nowMs = context.world.clock.nowMs();
       const nodeTaintTimes = firstSeenTimes.get(pod.spec?.nodeName ?? '');
@@ -145,20 +145,20 @@ function buildEvictionStep(pod: Pod, taints: readonly Taint[]): Step {
   // Pretend that all taints were added at time 0. The eviction time then equals the toleration's length.
   const toleratedMs = computeEvictionTime(pod, taints, () => 0) ?? 0;
   const node = pod.spec?.nodeName;
-  const owner = controllerOf(pod)?.kind;
-  const isLost = taints.some(({ key }) => key === 'node.kubernetes.io/unreachable');
+  const ownerKind = controllerOf(pod)?.kind;
+  const isNodeUnreachable = taints.some(({ key }) => key === 'node.kubernetes.io/unreachable');
   const reason = toleratedMs === 0 ? 'it does not tolerate the taint' : 'its toleration has run out';
   const setting = 'tolerationSeconds (--default-toleration-seconds)';
   return {
     kind: 'pod.evicted',
     subject: podSubject(pod),
-    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(consequences, owner ?? 'none') ?? ''}`,
-    causes: isLost ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
+    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(consequences, ownerKind ?? 'none') ?? ''}`,
+    causes: isNodeUnreachable ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
     wait: toleratedMs === 0 ? undefined : { setting, value: formatSeconds(toleratedMs), kubernetes: '300 s' },
     remedy:
-      owner === 'StatefulSet' && isLost
+      ownerKind === 'StatefulSet' && isNodeUnreachable
         ? `Pod ${keyOf(pod)} waits for ${node}. If that is off for good, release its pods and disks: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`
         : undefined,
-    endsHere: owner === undefined ? true : undefined,
+    endsHere: ownerKind === undefined ? true : undefined,
   };
 }

@@ -31,7 +31,7 @@ export interface ScalingDecision {
   /** For the condition AbleToScale. */
   readonly stabilized: readonly [reason: string, message: string] | undefined;
   /** For the condition ScalingLimited. Undefined if the recommended size was not limited. */
-  readonly limited: readonly [reason: string, message: string] | undefined;
+  readonly limitReason: readonly [reason: string, message: string] | undefined;
 }
 
 /**
@@ -57,11 +57,11 @@ export function decideReplicas(
     history.recommendations
       .filter(({ atMs }) => nowMs - atMs < windowMs)
       .map((recommendation) => recommendation.replicas);
-  const lowest = Math.min(desiredReplicas, ...within(upWindowMs));
+  const lowestRecommendation = Math.min(desiredReplicas, ...within(upWindowMs));
   const highestRecommendation = Math.max(desiredReplicas, ...within(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desiredReplicas });
   const hasNoBehavior = spec.behavior === undefined;
-  const stable = hasNoBehavior ? highestRecommendation : Math.min(Math.max(currentReplicas, lowest), highestRecommendation);
+  const stable = hasNoBehavior ? highestRecommendation : Math.min(Math.max(currentReplicas, lowestRecommendation), highestRecommendation);
   const stabilized =
     stable === desiredReplicas
       ? undefined
@@ -74,35 +74,35 @@ export function decideReplicas(
             'ScaleUpStabilized',
             'recent recommendations were lower than current one, applying the lowest recent recommendation',
           ] as const);
-  const min = spec.minReplicas ?? 1;
+  const minReplicas = spec.minReplicas ?? 1;
   if (stable > currentReplicas) {
-    const most = hasNoBehavior ? Math.max(2 * currentReplicas, 4) : upLimit(up, history, currentReplicas, nowMs);
-    const limit = Math.min(most, spec.maxReplicas);
-    if (stable <= limit) return { replicas: Math.max(stable, min), stabilized, limited: undefined };
-    const limited =
-      most < spec.maxReplicas
+    const policyMax = hasNoBehavior ? Math.max(2 * currentReplicas, 4) : upLimit(up, history, currentReplicas, nowMs);
+    const limit = Math.min(policyMax, spec.maxReplicas);
+    if (stable <= limit) return { replicas: Math.max(stable, minReplicas), stabilized, limitReason: undefined };
+    const limitReason =
+      policyMax < spec.maxReplicas
         ? ([
             'ScaleUpLimit',
             'the desired replica count is increasing faster than the maximum scale rate',
           ] as const)
         : (['TooManyReplicas', 'the desired replica count is more than the maximum replica count'] as const);
-    return { replicas: Math.max(limit, Math.min(min, spec.maxReplicas)), stabilized, limited };
+    return { replicas: Math.max(limit, Math.min(minReplicas, spec.maxReplicas)), stabilized, limitReason };
   }
   if (stable < currentReplicas) {
-    const least = computeScaleDownLimit(scaleDownRules, history, currentReplicas, nowMs);
-    const limit = Math.max(least, min);
+    const policyMin = computeScaleDownLimit(scaleDownRules, history, currentReplicas, nowMs);
+    const limit = Math.max(policyMin, minReplicas);
     if (stable >= limit)
-      return { replicas: Math.min(stable, spec.maxReplicas), stabilized, limited: undefined };
-    const limited =
-      least > min
+      return { replicas: Math.min(stable, spec.maxReplicas), stabilized, limitReason: undefined };
+    const limitReason =
+      policyMin > minReplicas
         ? ([
             'ScaleDownLimit',
             'the desired replica count is decreasing faster than the maximum scale rate',
           ] as const)
         : (['TooFewReplicas', 'the desired replica count is less than the minimum replica count'] as const);
-    return { replicas: Math.min(limit, spec.maxReplicas), stabilized, limited };
+    return { replicas: Math.min(limit, spec.maxReplicas), stabilized, limitReason };
   }
-  return { replicas: stable, stabilized, limited: undefined };
+  return { replicas: stable, stabilized, limitReason: undefined };
 }
 
 function sumRecentChanges(changes: readonly TimedReplicas[], periodSeconds: number, nowMs: number): number {

@@ -96,14 +96,14 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     const values = Object.entries(usage.get(name)?.byContainer ?? {}).filter(
       ([containerName]) => containerName === (container ?? containerName),
     );
-    return values.length === 0 ? undefined : sum(values.map(([, value]) => milli(value)));
+    return values.length === 0 ? undefined : sum(values.map(([, value]) => toMilli(value)));
   };
   if (input.pods.length === 0) return 'no pods returned by selector while calculating replica count';
   const groups = groupPods(input, source.name, usageOf);
-  if (groups.measured.length === 0)
+  if (groups.measuredPods.length === 0)
     return 'did not receive metrics for targeted pods (pods might be unready)';
   const { averageUtilization, averageValue } = source.target;
-  const used = sum(groups.measured.map(({ metadata }) => usageOf(metadata.name) ?? 0));
+  const used = sum(groups.measuredPods.map(({ metadata }) => usageOf(metadata.name) ?? 0));
   const toMetricStatus = (current: object): MetricStatus => {
     if (spec.pods !== undefined) return { type: 'Pods', pods: { metric: spec.pods.metric, current } };
     return spec.type === 'Resource'
@@ -113,21 +113,21 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
           containerResource: { name: source.name, container: container ?? '', current },
         };
   };
-  const average = Math.floor(used / groups.measured.length) / 1000;
+  const average = Math.floor(used / groups.measuredPods.length) / 1000;
   const averageText = source.name === 'memory' ? formatBytes(Math.floor(average)) : formatMilli(average);
   if (averageUtilization === undefined) {
-    const target = milli(quantityValue(averageValue));
+    const target = toMilli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
     const replicas = replicasFor(input, groups, { used, ratioOf, assumedUsageOf: () => target });
     const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
-  const missingRequestError = missingRequest(input.pods, source.name, container);
+  const missingRequestError = describeMissingRequest(input.pods, source.name, container);
   if (missingRequestError !== undefined) return missingRequestError;
-  const requestMilliOf = (pod: Pod): number => milli(requestOf(pod, source.name, container));
+  const requestMilliOf = (pod: Pod): number => toMilli(requestOf(pod, source.name, container));
   const percentOf = (total: number, pods: readonly Pod[]) =>
     Math.floor((total * 100) / sum(pods.map(requestMilliOf)));
-  const utilization = percentOf(used, groups.measured);
+  const utilization = percentOf(used, groups.measuredPods);
   if (!Number.isFinite(utilization)) return 'no metrics returned matched known pods';
   const replicas = replicasFor(input, groups, {
     used,
@@ -146,7 +146,7 @@ function sourceOf({ type, resource, containerResource, pods }: MetricSpec) {
 }
 
 interface PodGroups {
-  readonly measured: readonly Pod[];
+  readonly measuredPods: readonly Pod[];
   readonly unready: readonly Pod[];
   readonly podsWithoutMetrics: readonly Pod[];
 }
@@ -160,7 +160,7 @@ function groupPods(
   resource: string,
   usageOf: (name: string) => number | undefined,
 ): PodGroups {
-  const measured: Pod[] = [];
+  const measuredPods: Pod[] = [];
   const unready: Pod[] = [];
   const podsWithoutMetrics: Pod[] = [];
   for (const pod of pods) {
@@ -169,9 +169,9 @@ function groupPods(
     if (pod.status?.phase === 'Pending') unready.push(pod);
     else if (usageOf(name) === undefined) podsWithoutMetrics.push(pod);
     else if (resource === 'cpu' && isWarmingUp(pod, usage.get(name), nowMs)) unready.push(pod);
-    else measured.push(pod);
+    else measuredPods.push(pod);
   }
-  return { measured, unready, podsWithoutMetrics };
+  return { measuredPods, unready, podsWithoutMetrics };
 }
 
 function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
@@ -210,7 +210,7 @@ function podRequestOf({ spec }: Pod, resource: string, container: string | undef
 }
 
 /** Utilization is a percentage of the requests, so every container must have a request. */
-function missingRequest(
+function describeMissingRequest(
   pods: readonly Pod[],
   resource: string,
   container: string | undefined,
@@ -241,13 +241,13 @@ interface Load {
  */
 function replicasFor(
   { currentReplicas, tolerance }: ScalingInput,
-  { measured, podsWithoutMetrics, unready }: PodGroups,
+  { measuredPods, podsWithoutMetrics, unready }: PodGroups,
   { used, ratioOf, assumedUsageOf }: Load,
 ): number {
-  const ratio = ratioOf(used, measured);
-  const countedPods = [...measured, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unready : [])];
-  if (countedPods.length === measured.length)
-    return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
+  const ratio = ratioOf(used, measuredPods);
+  const countedPods = [...measuredPods, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unready : [])];
+  if (countedPods.length === measuredPods.length)
+    return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measuredPods.length);
   const conservativeRatio = ratioOf(ratio < 1 ? used + sum(podsWithoutMetrics.map(assumedUsageOf)) : used, countedPods);
   if (
     isWithinTolerance(conservativeRatio, tolerance) ||
@@ -268,11 +268,11 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
  * Kubernetes calculates with whole thousandths. A rounding error, as in 3.0000000000000004, must not round
  * up.
  */
-const milli = (value: number): number => Math.ceil(Number((value * 1000).toPrecision(15)));
+const toMilli = (value: number): number => Math.ceil(Number((value * 1000).toPrecision(15)));
 
 /** Rounds up to thousandths: `1500m`, `2`. */
 export function formatMilli(value: number): string {
-  const text = `${milli(value)}m`;
+  const text = `${toMilli(value)}m`;
   return parseQuantity(text)?.text ?? text;
 }
 

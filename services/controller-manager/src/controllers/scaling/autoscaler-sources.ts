@@ -193,7 +193,7 @@ function objectPath(
 ): string {
   const kind = kindOfReference(context, reference);
   if (kind === undefined)
-    throw notFound(`no matches for kind "${reference.kind}" in version "${reference.apiVersion ?? ''}"`);
+    throw notFoundError(`no matches for kind "${reference.kind}" in version "${reference.apiVersion ?? ''}"`);
   const name = encodeURIComponent(reference.name);
   if (kind.group === '' && kind.kind === 'Namespace') return `namespaces/${name}/metrics`;
   return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${resourceOf(kind)}/${name}`;
@@ -216,15 +216,15 @@ async function readMetric(
     custom: `no custom metrics API (${group}) registered`,
     external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
   };
-  if (version === undefined) throw notFound(errorPrefix + missingApiMessages[api]);
+  if (version === undefined) throw notFoundError(errorPrefix + missingApiMessages[api]);
   const nonEmptyQuery = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
   const list = await context.client
     .read(`/apis/${group}/${version}/${path}`, nonEmptyQuery, callContext)
     .catch((error: unknown) => {
-      throw error instanceof ApiError ? notFound(`${errorPrefix}${error.message}`) : error;
+      throw error instanceof ApiError ? notFoundError(`${errorPrefix}${error.message}`) : error;
     });
   const items: unknown[] = isObject(list) && Array.isArray(list.items) ? list.items : [];
-  if (items.length === 0) throw notFound(`no metrics returned from ${api} metrics API`);
+  if (items.length === 0) throw notFoundError(`no metrics returned from ${api} metrics API`);
   return items.filter(isObject).map(({ describedObject, value }) => ({
     name: isObject(describedObject) ? String(describedObject.name) : '',
     value: quantityValue(String(value)),
@@ -246,6 +246,6 @@ async function preferredVersion(
   }
 }
 
-function notFound(message: string): ApiError {
+function notFoundError(message: string): ApiError {
   return apiError('NotFound', message);
 }

@@ -74,7 +74,7 @@ class Reconciliation {
   readonly #history: ScalingHistory;
   readonly #callContext: CallContext;
   readonly #nowMs: number;
-  readonly #observed: { readonly observedGeneration?: number };
+  readonly #generationField: { readonly observedGeneration?: number };
   readonly #status: HorizontalPodAutoscalerStatus;
 
   constructor(context: ControllerContext, autoscaler: Autoscaler, history: ScalingHistory, callContext: CallContext) {
@@ -84,9 +84,9 @@ class Reconciliation {
     this.#callContext = callContext;
     this.#nowMs = context.world.clock.nowMs();
     const { generation } = autoscaler.metadata;
-    this.#observed =
+    this.#generationField =
       generation && hasFeature(context.world, 'HPAGeneration') ? { observedGeneration: generation } : {};
-    this.#status = { desiredReplicas: 0, ...autoscaler.status, ...this.#observed };
+    this.#status = { desiredReplicas: 0, ...autoscaler.status, ...this.#generationField };
   }
 
   /**
@@ -167,7 +167,7 @@ class Reconciliation {
       `the HPA was able to successfully calculate a replica count from ${highestProposal.metricName}`,
     );
     const currentReplicas = target.replicas;
-    const { replicas, stabilized, limited } = decideReplicas(spec, this.#history, {
+    const { replicas, stabilized, limitReason } = decideReplicas(spec, this.#history, {
       currentReplicas,
       desiredReplicas: highestProposal.replicas,
       nowMs: this.#nowMs,
@@ -175,8 +175,8 @@ class Reconciliation {
     this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScale));
     this.#setCondition(
       'ScalingLimited',
-      limited === undefined ? 'False' : 'True',
-      ...(limited ?? withinRange),
+      limitReason === undefined ? 'False' : 'True',
+      ...(limitReason ?? withinRange),
     );
     return {
       replicas,
@@ -319,7 +319,7 @@ class Reconciliation {
   #setCondition(type: string, status: string, reason: string, message: string): void {
     this.#status.conditions = withCondition(
       this.#status.conditions,
-      { type, status, reason, message, ...this.#observed },
+      { type, status, reason, message, ...this.#generationField },
       this.#nowMs,
     );
   }

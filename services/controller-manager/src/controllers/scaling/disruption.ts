@@ -164,8 +164,8 @@ async function computeExpectedCounts(
   const expected = await scaleOfOwners(context, pods, callContext);
   if (typeof expected === 'string') return expected;
   if (maxUnavailable !== undefined) {
-    const most = resolvePercent(maxUnavailable, expected, Math.ceil);
-    return { expectedPods: expected, desiredHealthy: Math.max(0, expected - most) };
+    const unavailableMax = resolvePercent(maxUnavailable, expected, Math.ceil);
+    return { expectedPods: expected, desiredHealthy: Math.max(0, expected - unavailableMax) };
   }
   return { expectedPods: expected, desiredHealthy: resolvePercent(minAvailable ?? 0, expected, Math.ceil) };
 }

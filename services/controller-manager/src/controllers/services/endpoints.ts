@@ -20,14 +20,14 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
 import { definedEntries, headlessLabel, leaderAnnotation } from './marks.js';
-import { inHashOrder } from './port-order.js';
+import { sortPortsByHash } from './port-order.js';
 import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
 
 /** Limit of addresses in Endpoints. EndpointSlices contain all of them. */
 const addressesMax = 1_000;
-const overCapacity = 'endpoints.kubernetes.io/over-capacity';
+const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity';
 /** The label with the name of the controller that wrote the Endpoints. */
-const managedBy = 'endpoints.kubernetes.io/managed-by';
+const managedByLabel = 'endpoints.kubernetes.io/managed-by';
 const controllerName = 'endpoint-controller';
 
 /** Reconciles a Service when it changes, or when one of its pods does. */
@@ -187,7 +187,7 @@ export const endpointsController: Controller = {
         // Service.
         const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
         const mayBeLeftover =
-          (endpoints.metadata.labels?.[managedBy] === controllerName && !hasService) ||
+          (endpoints.metadata.labels?.[managedByLabel] === controllerName && !hasService) ||
           (!endpointsInformer.synced && !isLock);
         if (hasNewSubsets || mayBeLeftover) queue.add(keyOf(endpoints));
       },
@@ -222,17 +222,17 @@ async function reconcileEndpoints(
   const headlessValue = service.spec?.clusterIP === 'None' ? '' : undefined;
   const labels = definedEntries({
     ...service.metadata.labels,
-    [managedBy]: controllerName,
+    [managedByLabel]: controllerName,
     [headlessLabel]: headlessValue,
   });
   const overCapacityValue = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
   const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headlessValue });
-  const stored = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacity]];
+  const stored = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacityAnnotation]];
   if (deepEqual(stored, [subsets, labels, overCapacityValue])) return undefined;
   const annotations = definedEntries({
     ...existingEndpoints?.metadata.annotations,
-    [overCapacity]: overCapacityValue,
+    [overCapacityAnnotation]: overCapacityValue,
     [triggerTimeAnnotation]: triggerTime,
   });
   const { namespace = '', name } = service.metadata;
@@ -302,7 +302,7 @@ function groupByPods(service: Service, backendPods: readonly Pod[]): { ports: Re
   if ((service.spec?.ports ?? []).length === 0) return groups;
   const distinctPorts = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));
   const subsets = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
-  for (const port of inHashOrder('Endpoints', [...distinctPorts.values()])) {
+  for (const port of sortPortsByHash('Endpoints', [...distinctPorts.values()])) {
     const groupsWithPort = groups.filter(({ ports }) => ports.some((other) => deepEqual(other, port)));
     const key = groupsWithPort.map((group) => groups.indexOf(group)).join();
     const subset = subsets.get(key) ?? { ports: [], pods: groupsWithPort.flatMap(({ pods }) => pods) };

@@ -32,7 +32,7 @@ const endpointsMax = 100;
 const manager = 'endpointslice-controller.k8s.io';
 const zoneLabel = 'topology.kubernetes.io/zone';
 /** The interval of checks while the Node of a pod is missing. */
-const missingNodeMs = 2_000;
+const missingNodeRetryMs = 2_000;
 
 /** Maintains the EndpointSlices of Services with a selector. */
 export const endpointSliceController: Controller = {
@@ -53,11 +53,11 @@ export const endpointSliceController: Controller = {
       },
     });
     return async (key, callContext) => {
-      if (writer.isBehind(key, callContext)) return undefined;
+      if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const service = services.get(key);
       if (service === undefined) {
-        const owned = writer.slicesOf(key).filter(({ metadata }) => metadata.ownerReferences !== undefined);
-        await writer.remove(key, owned, callContext);
+        const ownedSlices = writer.slicesOf(key).filter(({ metadata }) => metadata.ownerReferences !== undefined);
+        await writer.remove(key, ownedSlices, callContext);
         return undefined;
       }
       if (!hasManagedEndpoints(service)) return undefined;
@@ -80,7 +80,7 @@ export const endpointSliceController: Controller = {
           warn(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
         throw error;
       }
-      return pods.length < selected.length ? { requeueAfterMs: missingNodeMs } : undefined;
+      return pods.length < selected.length ? { requeueAfterMs: missingNodeRetryMs } : undefined;
     };
   },
 };
@@ -147,8 +147,8 @@ function buildEndpointGroups(
     const plain = groups.flatMap(({ pods }) =>
       pods.map((pod) => buildEndpoint(context, service, pod, addressType)),
     );
-    const { endpoints, obstacle } = withHints(service, plain, nodes);
-    hintEvents.update(service, addressType, obstacle);
+    const { endpoints, disabledReason } = withHints(service, plain, nodes);
+    hintEvents.update(service, addressType, disabledReason);
     if (groups.length === 0) return [{ addressType, ports: [], endpoints: [] }];
     const remainingEndpoints = [...endpoints];
     return groups.map(({ ports, pods }) => ({ addressType, ports, endpoints: remainingEndpoints.splice(0, pods.length) }));

@@ -7,8 +7,8 @@ export const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader';
 /** Labels or annotations. A key whose value is undefined is omitted by `definedEntries`. */
 export type MetadataMap = Readonly<Record<string, string | undefined>>;
 
-export function definedEntries(marks: MetadataMap): Record<string, string> {
+export function definedEntries(entries: MetadataMap): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(marks).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+    Object.entries(entries).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
   );
 }

@@ -31,7 +31,7 @@ export const endpointSliceMirroringController: Controller = {
     endpoints.addHandlers({ changed: enqueue, deleted: enqueue });
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: endpointsKind });
     return async (key, callContext) => {
-      if (writer.isBehind(key, callContext)) return undefined;
+      if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const owner = endpoints.get(key);
       if (owner === undefined || !isMirrored(owner, services.get(key))) {
         await writer.remove(key, writer.slicesOf(key), callContext);

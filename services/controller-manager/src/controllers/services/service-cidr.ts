@@ -5,7 +5,7 @@ import { withCondition } from '../../common/conditions.js';
 import { protect } from '../../common/protection.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 
-const kind = knownKind('networking.k8s.io', 'v1', 'ServiceCIDR');
+const serviceCidrKind = knownKind('networking.k8s.io', 'v1', 'ServiceCIDR');
 const addressKind = knownKind('networking.k8s.io', 'v1', 'IPAddress');
 const finalizer = 'networking.k8s.io/service-cidr-finalizer';
 /** Within this time, all apiservers have stopped allocating from a deleted range. */
@@ -29,14 +29,14 @@ export const serviceCidrController: Controller = {
   name: 'service-cidr',
   workers: 1,
   start: (context, queue) => {
-    const ranges = context.informer<ServiceCIDR>(kind);
+    const ranges = context.informer<ServiceCIDR>(serviceCidrKind);
     const enqueueAll = () => {
       for (const { metadata } of ranges.list()) queue.add(metadata.name);
     };
     ranges.addHandlers({ changed: enqueueAll });
     context.informer(addressKind).addHandlers({ deleted: enqueueAll });
     const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
-      if (isNeeded(context, range)) {
+      if (hasUncoveredAddresses(context, range)) {
         await setReadyCondition(context, range, terminating, callContext);
         return true;
       }
@@ -45,7 +45,7 @@ export const serviceCidrController: Controller = {
       if (remainingMs > 0) queue.addAfter(range.metadata.name, remainingMs);
       return remainingMs > 0;
     };
-    const reconcileFinalizer = protect(context, queue, { kind, finalizer, isInUse });
+    const reconcileFinalizer = protect(context, queue, { kind: serviceCidrKind, finalizer, isInUse });
     return async (name, callContext) => {
       await reconcileFinalizer(name, callContext);
       const range = ranges.get(name);
@@ -55,8 +55,8 @@ export const serviceCidrController: Controller = {
   },
 };
 
-function isNeeded(context: ControllerContext, range: ServiceCIDR): boolean {
-  const liveRanges = context.informer<ServiceCIDR>(kind).list().filter(isLive);
+function hasUncoveredAddresses(context: ControllerContext, range: ServiceCIDR): boolean {
+  const liveRanges = context.informer<ServiceCIDR>(serviceCidrKind).list().filter(isLive);
   return context
     .informer(addressKind)
     .list()
@@ -91,5 +91,5 @@ async function setReadyCondition(
     status: { conditions },
   };
   const options = { fieldManager: 'service-cidr-controller', force: true, ...callContext };
-  await ignoringNotFound(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applyPatch, options));
+  await ignoringNotFound(client.for(serviceCidrKind).patch({ name, subresource: 'status' }, 'apply', applyPatch, options));
 }

@@ -18,7 +18,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
 import { definedEntries, headlessLabel, type MetadataMap } from './marks.js';
-import { inHashOrder } from './port-order.js';
+import { sortPortsByHash } from './port-order.js';
 import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';
 
@@ -64,18 +64,18 @@ export class SliceWriter {
     this.#context = context;
     this.#queue = queue;
     this.#options = options;
-    const keysOf = ({ metadata: { namespace, labels } }: EndpointSlice) =>
+    const serviceKeysOf = ({ metadata: { namespace, labels } }: EndpointSlice) =>
       labels?.[managedByLabel] === options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
     const onSliceEvent = (slice: EndpointSlice) => {
       this.#cacheVersion = Math.max(this.#cacheVersion, Number(slice.metadata.resourceVersion));
-      for (const key of keysOf(slice)) queue.add(key, this.#written.get(key)?.trace);
+      for (const key of serviceKeysOf(slice)) queue.add(key, this.#written.get(key)?.trace);
     };
     const informer = context.informer<EndpointSlice>(endpointSliceKind);
-    this.#slices = informer.index(keysOf);
+    this.#slices = informer.index(serviceKeysOf);
     informer.addHandlers({
       changed: (slice, oldSlice) => {
         onSliceEvent(slice);
-        if (oldSlice !== undefined && !deepEqual(keysOf(oldSlice), keysOf(slice))) onSliceEvent(oldSlice);
+        if (oldSlice !== undefined && !deepEqual(serviceKeysOf(oldSlice), serviceKeysOf(slice))) onSliceEvent(oldSlice);
       },
       deleted: onSliceEvent,
     });
@@ -89,7 +89,7 @@ export class SliceWriter {
    * Returns true, and requeues the key, if the informer has not seen the last write yet. Reconciling from
    * that stale cache would repeat the write.
    */
-  isBehind(key: string, { trace }: CallContext): boolean {
+  requeueIfCacheStale(key: string, { trace }: CallContext): boolean {
     const written = this.#written.get(key);
     if (written === undefined) return false;
     const remainingMs = written.untilMs - this.#context.world.clock.monotonicMs();
@@ -102,29 +102,29 @@ export class SliceWriter {
     return true;
   }
 
-  async write({ owner, groups, triggerTime, ...marks }: DesiredSlices, callContext: CallContext): Promise<void> {
+  async write({ owner, groups, triggerTime, ...desiredMetadata }: DesiredSlices, callContext: CallContext): Promise<void> {
     const { manager, ownerKind, endpointsMax } = this.#options;
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
-    const labels = definedEntries({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
+    const labels = definedEntries({ ...desiredMetadata.labels, [serviceLabel]: name, [managedByLabel]: manager });
     const withTriggerTime = (baseAnnotations: MetadataMap | undefined, time?: string) =>
       definedEntries({ ...baseAnnotations, [triggerTimeAnnotation]: time });
-    const isIdle = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
+    const staysEmpty = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
     // As in Kubernetes, the headless label alone causes no write of an empty slice.
-    const labelsOf = (slice: EndpointSlice) =>
-      isIdle(slice)
+    const comparableLabelsOf = (slice: EndpointSlice) =>
+      staysEmpty(slice)
         ? definedEntries({ ...slice.metadata.labels, [headlessLabel]: labels?.[headlessLabel] })
         : slice.metadata.labels;
     const hasDesiredMetadata = (slice: EndpointSlice) =>
-      deepEqual(labelsOf(slice), labels) &&
-      (marks.annotations === undefined ||
-        deepEqual(withTriggerTime(slice.metadata.annotations), withTriggerTime(marks.annotations)));
+      deepEqual(comparableLabelsOf(slice), labels) &&
+      (desiredMetadata.annotations === undefined ||
+        deepEqual(withTriggerTime(slice.metadata.annotations), withTriggerTime(desiredMetadata.annotations)));
     const existingSlices = this.slicesOf(key);
     // The empty slice of an earlier Service with this name is reused until there are endpoints.
-    const owned = existingSlices.filter(
-      (slice) => isOwnedBy(slice, owner) || (isIdle(slice) && hasDesiredMetadata(slice)),
+    const ownedSlices = existingSlices.filter(
+      (slice) => isOwnedBy(slice, owner) || (staysEmpty(slice) && hasDesiredMetadata(slice)),
     );
-    const { create, update, remove } = planSlices(owned, groups, endpointsMax, hasDesiredMetadata);
+    const { create, update, remove } = planSlices(ownedSlices, groups, endpointsMax, hasDesiredMetadata);
     const newMetadata = {
       namespace,
       name: '',
@@ -135,9 +135,9 @@ export class SliceWriter {
       slice: EndpointSlice | undefined,
       { addressType, ports, endpoints }: EndpointGroup,
     ) => {
-      const annotations = withTriggerTime(marks.annotations ?? slice?.metadata.annotations, triggerTime);
+      const annotations = withTriggerTime(desiredMetadata.annotations ?? slice?.metadata.annotations, triggerTime);
       const metadata = { ...(slice?.metadata ?? newMetadata), labels, annotations };
-      const content = { addressType, ports: inHashOrder('EndpointSlice', ports), endpoints: [...endpoints] };
+      const content = { addressType, ports: sortPortsByHash('EndpointSlice', ports), endpoints: [...endpoints] };
       await this.#save(
         key,
         slice,
@@ -149,7 +149,7 @@ export class SliceWriter {
     for (const { slice, group } of update) await save(slice, group);
     // Delete the slices that this owner does not own, unless the owner is terminating: an orphaning deletion
     // removes the owner reference from slices that must remain.
-    const unownedSlices = deletionTimestamp === undefined ? existingSlices.filter((slice) => !owned.includes(slice)) : [];
+    const unownedSlices = deletionTimestamp === undefined ? existingSlices.filter((slice) => !ownedSlices.includes(slice)) : [];
     await this.remove(key, [...remove, ...unownedSlices], callContext);
   }
 
@@ -194,7 +194,7 @@ function prepareSteps(
       before,
       after,
     )) {
-      const kinds = isLeaving ? (['pod.evicted', 'pod.deleted'] as const) : (['pod.notReady'] as const);
+      const removalCauseKinds = isLeaving ? (['pod.evicted', 'pod.deleted'] as const) : (['pod.notReady'] as const);
       const cause = {
         subject: `pod/${namespace}/${pod}`,
         withinMs: podChangeAgeMaxMs,
@@ -205,7 +205,7 @@ function prepareSteps(
         kind: isAdded ? 'endpoint.added' : 'endpoint.removed',
         subject,
         text: `${isAdded ? 'adds' : 'removes'} ${pod} ${isAdded ? 'to' : 'from'} the ready endpoints of Service ${key}`,
-        causes: (isAdded ? (['pod.ready'] as const) : kinds).map((kind) => ({ kind, ...cause })),
+        causes: (isAdded ? (['pod.ready'] as const) : removalCauseKinds).map((kind) => ({ kind, ...cause })),
         timeMs,
         trace,
       });

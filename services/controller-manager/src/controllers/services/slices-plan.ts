@@ -28,13 +28,13 @@ const endpointKey = (endpoint: Endpoint): string =>
 /**
  * Plans the fewest writes that produce the wanted endpoints (KEP-752). Existing endpoints stay in their
  * slice. New ones go to slices that have to be written anyway, then to a slice with room for all of them,
- * then to new slices. `isLabelled` returns false for a slice whose labels must be updated. Pure.
+ * then to new slices. `hasDesiredMetadata` returns false for a slice whose labels must be updated. Pure.
  */
 export function planSlices(
   existingSlices: readonly EndpointSlice[],
   groups: readonly EndpointGroup[],
   endpointsMax: number,
-  isLabelled: (slice: EndpointSlice) => boolean,
+  hasDesiredMetadata: (slice: EndpointSlice) => boolean,
 ): SlicesPlan {
   const create: EndpointGroup[] = [];
   const update: { slice: EndpointSlice; group: EndpointGroup }[] = [];
@@ -57,7 +57,7 @@ export function planSlices(
           unplacedByKey.delete(endpointKey(endpoint));
           return desiredEndpoint === undefined ? [] : [desiredEndpoint];
         });
-        return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(oldEndpoints, endpoints) };
+        return { slice, endpoints, changed: !hasDesiredMetadata(slice) || !deepEqual(oldEndpoints, endpoints) };
       });
     const unplacedEndpoints = [...unplacedByKey.values()];
     for (const draft of drafts.filter(({ changed }) => changed))
@@ -70,9 +70,9 @@ export function planSlices(
       sliceWithRoom.changed = true;
     }
     while (unplacedEndpoints.length > 0) create.push({ ...group, endpoints: unplacedEndpoints.splice(0, endpointsMax) });
-    const nonEmpty = drafts.filter(({ endpoints }) => endpoints.length > 0);
+    const nonEmptyDrafts = drafts.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that it has no endpoints.
-    const retainedDrafts = group.endpoints.length === 0 ? drafts.slice(0, 1) : nonEmpty;
+    const retainedDrafts = group.endpoints.length === 0 ? drafts.slice(0, 1) : nonEmptyDrafts;
     remove.push(...drafts.filter((draft) => !retainedDrafts.includes(draft)).map(({ slice }) => slice));
     update.push(
       ...retainedDrafts

@@ -35,7 +35,7 @@ function zoneAndCpuOf({ metadata, status }: Node): { zone: string; cpu: number }
 interface HintResult {
   readonly endpoints: readonly Endpoint[];
   /** The reason why the mode Auto gives no hints, in Kubernetes' words. */
-  readonly obstacle?: string;
+  readonly disabledReason?: string;
 }
 
 /**
@@ -63,9 +63,9 @@ function withLocalityHints(endpoint: Endpoint, distribution: string): Endpoint {
 function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]): HintResult {
   const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false);
   const shares = sharesOf(nodes, readyEndpoints.length);
-  if (typeof shares === 'string') return { endpoints, obstacle: shares };
+  if (typeof shares === 'string') return { endpoints, disabledReason: shares };
   if (readyEndpoints.some(({ zone }) => !zone))
-    return { endpoints, obstacle: '1 or more Endpoints do not have a Zone specified' };
+    return { endpoints, disabledReason: '1 or more Endpoints do not have a Zone specified' };
   const zones = [...shares].map(([name, share]) => ({
     name,
     share,
@@ -78,10 +78,10 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
     const [receiver, donor] = [zones.at(0), zones.at(-1)];
     const imbalances = [surplus(donor), -surplus(receiver)];
     // A move must bring both zones nearer to their shares, and one of them by a whole endpoint.
-    const moved = Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
-    if (moved === undefined || receiver === undefined) break;
-    receiver.members.push(moved);
-    reassigned.set(moved, receiver.name);
+    const movedEndpoint = Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
+    if (movedEndpoint === undefined || receiver === undefined) break;
+    receiver.members.push(movedEndpoint);
+    reassigned.set(movedEndpoint, receiver.name);
   }
   const withZoneHint = (endpoint: Endpoint) => ({
     ...endpoint,
@@ -108,14 +108,14 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
   if (count < cpuByZone.size) return `Insufficient number of endpoints ${countsText}`;
   const total = nodeCapacities.reduce((sum, { cpu }) => sum + cpu, 0);
   const shares = new Map<string, number>();
-  let needed = 0;
+  let requiredEndpoints = 0;
   for (const [zone, cpu] of [...cpuByZone].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const exactShare = (cpu / total) * count;
     const minimum = Math.ceil(exactShare * (1 / (1 + overloadThreshold)));
-    needed += minimum;
+    requiredEndpoints += minimum;
     shares.set(zone, Math.max(exactShare, minimum));
   }
-  if (needed <= count) return shares;
+  if (requiredEndpoints <= count) return shares;
   return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${countsText}`;
 }
 

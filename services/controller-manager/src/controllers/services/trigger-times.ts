@@ -16,12 +16,12 @@ export class TriggerTimes {
    */
   computeTriggerTime(service: Service, pods: readonly Pod[]): string | undefined {
     const previousTimes = this.#readyTransitions.get(keyOf(service));
-    const now = new Map(
+    const currentTimes = new Map(
       pods.map((pod) => [pod.metadata.name, readyCondition(pod)?.lastTransitionTime ?? '']),
     );
-    this.#readyTransitions.set(keyOf(service), now);
+    this.#readyTransitions.set(keyOf(service), currentTimes);
     if (previousTimes === undefined) return service.metadata.creationTimestamp;
-    const newTransitions = [...now].filter(([name, time]) => time > (previousTimes.get(name) ?? ''));
+    const newTransitions = [...currentTimes].filter(([name, time]) => time > (previousTimes.get(name) ?? ''));
     return newTransitions.map(([, time]) => time).sort()[0];
   }
 

@@ -31,9 +31,9 @@ export function needsVolumes({ metadata, status }: Pod): boolean {
     containerStatuses = [],
     ephemeralContainerStatuses = [],
   } = status ?? {};
-  const mayRun = ({ state }: ContainerStatus) => (state?.terminated ?? state?.waiting) === undefined;
+  const mayBeRunning = ({ state }: ContainerStatus) => (state?.terminated ?? state?.waiting) === undefined;
   const containers = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses];
-  return metadata.deletionTimestamp === undefined || containers.some(mayRun);
+  return metadata.deletionTimestamp === undefined || containers.some(mayBeRunning);
 }
 
 /** Whether this controller created the attachment, judging by its name. */
@@ -56,8 +56,8 @@ export function attachmentNameOf(uniqueName: string, nodeName: string): string |
 /** Whether an attachment that no pod has needed for `unwantedMs` may be removed. Pure. */
 export function mayDetach(attachment: string, node: Node | undefined, unwantedMs: number): boolean {
   if (node === undefined) return true;
-  const inUse = node.status?.volumesInUse ?? [];
-  if (!inUse.some((name) => attachmentNameOf(name, node.metadata.name) === attachment)) return true;
+  const volumesInUse = node.status?.volumesInUse ?? [];
+  if (!volumesInUse.some((name) => attachmentNameOf(name, node.metadata.name) === attachment)) return true;
   if (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return true;
   return !isTrue(node.status?.conditions, 'Ready') && unwantedMs >= unmountWaitMs;
 }

@@ -84,7 +84,7 @@ class AttachDetach {
     const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind);
     this.#podsByNode = pods.index((pod) => (claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : []));
     this.#podsByClaim = pods.index(claimKeysOf);
-    this.#attachmentsByNode = attachments.index((item) => (isManaged(item) ? [item.spec.nodeName] : []));
+    this.#attachmentsByNode = attachments.index((attachment) => (isManaged(attachment) ? [attachment.spec.nodeName] : []));
     this.#attachmentsByVolume = attachments.index(({ spec }) => [spec.source.persistentVolumeName ?? '']);
   }
 
@@ -131,9 +131,9 @@ class AttachDetach {
     const nowMs = world.clock.monotonicMs();
     const desiredVolumes = this.#desiredVolumes(nodeName);
     const attachments = this.#attachmentsByNode.get(nodeName);
-    const live = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const liveAttachments = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const previousState = this.#nodeStates.get(nodeName);
-    const unwanted = live.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
+    const unwanted = liveAttachments.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
     const unwantedSinceMs = new Map(
       unwanted.map((name) => [name, previousState?.unwantedSinceMs.get(name) ?? nowMs]),
     );
@@ -145,11 +145,11 @@ class AttachDetach {
       unwanted.length === 0
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
         : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, callContext));
-    const toDetach = live.filter(({ metadata: { name } }) => {
+    const toDetach = liveAttachments.filter(({ metadata: { name } }) => {
       const sinceMs = unwantedSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
-    const completedAttachments = live.filter((item) => item.status?.attached === true && !toDetach.includes(item));
+    const completedAttachments = liveAttachments.filter((attachment) => attachment.status?.attached === true && !toDetach.includes(attachment));
     if (node !== undefined) await this.#reportAttached(node, completedAttachments, desiredVolumes, callContext);
     for (const { metadata } of toDetach) {
       const options = { preconditions: { uid: metadata.uid } };
@@ -229,13 +229,13 @@ class AttachDetach {
     callContext: CallContext,
   ): Promise<number[]> {
     const { events, world } = this.#context;
-    const outdated = new Set(warnings);
+    const staleWarnings = new Set(warnings);
     const warn = (pod: Pod, message: string) => {
       const key = `${pod.metadata.uid} ${message}`;
       if (!warnings.has(key))
         events.record(pod, { type: 'Warning', reason: 'FailedAttachVolume', message, trace: callContext.trace });
       warnings.add(key);
-      outdated.delete(key);
+      staleWarnings.delete(key);
     };
     const timeoutsMs: number[] = [];
     for (const [name, { volume, driver, pods }] of desiredVolumes) {
@@ -260,7 +260,7 @@ class AttachDetach {
         for (const pod of pods)
           warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${failure}`);
     }
-    for (const key of outdated) warnings.delete(key);
+    for (const key of staleWarnings) warnings.delete(key);
     return timeoutsMs;
   }
 

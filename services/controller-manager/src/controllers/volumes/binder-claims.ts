@@ -19,11 +19,11 @@ import {
   findVolume,
   isDefaultClass,
   isReservedFor,
-  mismatchOf,
+  describeMismatch,
   provisionerAnnotation,
   selectedNodeAnnotation,
 } from './volume-match.js';
-import { isBuiltIn, migratedDrivers } from './volume-plugins.js';
+import { isInTreeProvisioner, migratedDrivers } from './volume-plugins.js';
 import { provision } from './volume-provisioner.js';
 
 const bindCompletedAnnotation = 'pv.kubernetes.io/bind-completed';
@@ -62,10 +62,10 @@ class ClaimBinder {
     if (claim.metadata.deletionTimestamp !== undefined) return;
     const className = storageClassNameOf(claim);
     const storageClass = this.#classes.get(className ?? '');
-    const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
+    const waitsForConsumer = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
     // With WaitForFirstConsumer, the scheduler chooses among the free volumes.
     const volume = findVolume(
-      this.#volumes.list().filter((candidate) => !isDelayed || isReservedFor(candidate, claim)),
+      this.#volumes.list().filter((candidate) => !waitsForConsumer || isReservedFor(candidate, claim)),
       claim,
     );
     if (volume !== undefined) return this.#bind(volume);
@@ -73,12 +73,12 @@ class ClaimBinder {
     const storageClassName = className === undefined ? this.#findDefaultClass() : undefined;
     if (storageClassName !== undefined)
       return this.#update({ ...claim, spec: { ...claim.spec, storageClassName } });
-    if (isDelayed && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
+    if (waitsForConsumer && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
       return this.#reportDelay();
     if (storageClass !== undefined) return this.#provision(storageClass);
     if (className) this.#warn('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
     else
-      this.#inform(
+      this.#recordNormal(
         'FailedBinding',
         'no persistent volumes available for this claim and no storage class is set',
       );
@@ -91,7 +91,7 @@ class ClaimBinder {
     if (isReservedFor(volume, this.#claim)) return this.#bind(volume);
     if (volume.spec?.claimRef !== undefined)
       return this.#warn('FailedBinding', `volume "${name}" already bound to a different claim.`);
-    const mismatch = mismatchOf(volume, this.#claim);
+    const mismatch = describeMismatch(volume, this.#claim);
     if (mismatch === undefined) return this.#bind(volume);
     this.#warn('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
   }
@@ -100,8 +100,8 @@ class ClaimBinder {
     const { spec, metadata } = this.#claim;
     const volume = this.#volumes.get(spec?.volumeName ?? '');
     if (volume === undefined) {
-      const lost = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
-      return this.#markLost('ClaimLost', `Bound claim has lost ${lost}. Data on the volume is lost!`);
+      const lostItem = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
+      return this.#markLost('ClaimLost', `Bound claim has lost ${lostItem}. Data on the volume is lost!`);
     }
     // isReservedFor() also accepts a claimRef without a uid: the informer may have the volume from before the
     // binding.
@@ -134,11 +134,11 @@ class ClaimBinder {
     const { accessModes = [], capacity = {}, volumeAttributesClassName: attributesClass } = volume.spec ?? {};
     const { status } = this.#claim;
     // Later changes of size and attributes are reported by the resizer or the kubelet.
-    const initial =
+    const initialStatus =
       status?.phase === 'Bound'
         ? {}
         : { capacity, ...(attributesClass ? { currentVolumeAttributesClassName: attributesClass } : {}) };
-    await this.#setStatus({ ...status, ...initial, phase: 'Bound', accessModes });
+    await this.#setStatus({ ...status, ...initialStatus, phase: 'Bound', accessModes });
   }
 
   async #reserve(volume: PersistentVolume): Promise<PersistentVolume> {
@@ -152,15 +152,15 @@ class ClaimBinder {
       uid,
       resourceVersion,
     };
-    const marked = volume.spec?.claimRef ? volume : withAnnotations(volume, { [boundByControllerKey]: 'yes' });
+    const annotatedVolume = volume.spec?.claimRef ? volume : withAnnotations(volume, { [boundByControllerKey]: 'yes' });
     return this.#context.client
       .for<PersistentVolume>(persistentVolumeKind)
-      .update({ ...marked, spec: { ...volume.spec, claimRef } }, this.#callContext);
+      .update({ ...annotatedVolume, spec: { ...volume.spec, claimRef } }, this.#callContext);
   }
 
   async #provision(storageClass: StorageClass): Promise<void> {
     const provisioner = migratedDrivers.get(storageClass.provisioner) ?? storageClass.provisioner;
-    if (isBuiltIn(provisioner))
+    if (isInTreeProvisioner(provisioner))
       return this.#warn('ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
     const { annotations = {} } = this.#claim.metadata;
     if (annotations[provisionerAnnotation] !== provisioner)
@@ -182,7 +182,7 @@ class ClaimBinder {
       `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually ` +
       'by the system administrator. If volume creation is delayed, please verify that the provisioner is ' +
       'running and correctly registered.';
-    this.#inform('ExternalProvisioning', message);
+    this.#recordNormal('ExternalProvisioning', message);
   }
 
   #reportDelay(): void {
@@ -193,9 +193,9 @@ class ClaimBinder {
       .filter((pod) => !pod.spec?.nodeName && isActive(pod) && claimNamesOf(pod).includes(name))
       .map(({ metadata }) => metadata.name);
     if (pendingPodNames.length === 0)
-      this.#inform('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
+      this.#recordNormal('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
     else
-      this.#inform(
+      this.#recordNormal(
         'WaitForPodScheduled',
         `waiting for ${pendingPodNames.length === 1 ? 'pod' : 'pods'} ${pendingPodNames.join(',')} to be scheduled`,
       );
@@ -234,7 +234,7 @@ class ClaimBinder {
       .updateStatus({ ...this.#claim, status }, this.#callContext);
   }
 
-  #inform(reason: string, message: string): void {
+  #recordNormal(reason: string, message: string): void {
     this.#context.events.record(this.#claim, { type: 'Normal', reason, message });
   }
 

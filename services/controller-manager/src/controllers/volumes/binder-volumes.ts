@@ -43,14 +43,14 @@ function warnOnVolumeModeMismatch(
   claim: PersistentVolumeClaim,
 ): void {
   if ((volume.spec?.volumeMode ?? 'Filesystem') === (claim.spec?.volumeMode ?? 'Filesystem')) return;
-  const mismatch = (bindingText: string) =>
+  const mismatchEvent = (bindingText: string) =>
     ({
       type: 'Warning',
       reason: 'VolumeMismatch',
       message: `Cannot bind PersistentVolume ${bindingText} due to incompatible volumeMode.`,
     }) as const;
-  events.record(volume, mismatch(`to requested PersistentVolumeClaim "${claim.metadata.name}"`));
-  events.record(claim, mismatch(`"${volume.metadata.name}" to requested PersistentVolumeClaim`));
+  events.record(volume, mismatchEvent(`to requested PersistentVolumeClaim "${claim.metadata.name}"`));
+  events.record(claim, mismatchEvent(`"${volume.metadata.name}" to requested PersistentVolumeClaim`));
 }
 
 /** Returns the updated PV. */
@@ -72,10 +72,10 @@ async function findBoundClaim(context: ControllerContext, volume: PersistentVolu
   const cachedClaim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
   if (cachedClaim?.metadata.uid === uid) return cachedClaim;
   // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
-  const live = await ignoringNotFound(
+  const liveClaim = await ignoringNotFound(
     context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, callContext),
   );
-  return live?.metadata.uid === uid ? live : undefined;
+  return liveClaim?.metadata.uid === uid ? liveClaim : undefined;
 }
 
 /**
@@ -83,12 +83,12 @@ async function findBoundClaim(context: ControllerContext, volume: PersistentVolu
  * reserved for that PVC name.
  */
 function unbound(volume: PersistentVolume): PersistentVolume {
-  const { [boundByControllerKey]: mark, ...annotations } = volume.metadata.annotations ?? {};
+  const { [boundByControllerKey]: controllerAnnotation, ...annotations } = volume.metadata.annotations ?? {};
   const { claimRef: { uid, ...claimRef } = {}, ...spec } = volume.spec ?? {};
   return {
     ...volume,
     metadata: { ...volume.metadata, annotations },
-    spec: mark === undefined ? { ...spec, claimRef } : spec,
+    spec: controllerAnnotation === undefined ? { ...spec, claimRef } : spec,
   };
 }
 
@@ -104,8 +104,8 @@ async function reclaim(context: ControllerContext, cachedVolume: PersistentVolum
     return markFailed('VolumeFailedRecycle', 'No recycler plugin found for the volume!');
   const isLocal = isLocallyProvisioned(volume);
   if (policy !== 'Delete' || (!isLocal && hasExternalDeleter(volume))) return;
-  const obstacle = isLocal ? await removeData(context, volume) : deletionErrorOf(volume);
-  if (obstacle !== undefined) return markFailed('VolumeFailedDelete', obstacle);
+  const failureReason = isLocal ? await removeData(context, volume) : deletionErrorOf(volume);
+  if (failureReason !== undefined) return markFailed('VolumeFailedDelete', failureReason);
   const { name, uid } = volume.metadata;
   await ignoringNotFound(
     context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),

@@ -37,7 +37,7 @@ export function isReservedFor(volume: PersistentVolume, claim: PersistentVolumeC
 }
 
 /** Returns why a PV does not satisfy a PVC, in Kubernetes' wording, or undefined if the PV matches. Pure. */
-export function mismatchOf(
+export function describeMismatch(
   { metadata, spec }: PersistentVolume,
   claim: PersistentVolumeClaim,
   { anyClass = false } = {},
@@ -68,18 +68,18 @@ export function findVolume(
   claim: PersistentVolumeClaim,
 ): PersistentVolume | undefined {
   const reserved = volumes.find(
-    (volume) => isReservedFor(volume, claim) && mismatchOf(volume, claim, { anyClass: true }) === undefined,
+    (volume) => isReservedFor(volume, claim) && describeMismatch(volume, claim, { anyClass: true }) === undefined,
   );
   if (reserved !== undefined) return reserved;
   const matchingVolumes = volumes.filter(
     (volume) =>
       volume.spec?.claimRef === undefined &&
-      mismatchOf(volume, claim) === undefined &&
+      describeMismatch(volume, claim) === undefined &&
       matchesSelector(claim.spec?.selector ?? {}, volume.metadata.labels),
   );
-  const modes = ({ spec }: PersistentVolume) => spec?.accessModes?.length ?? 0;
+  const accessModeCountOf = ({ spec }: PersistentVolume) => spec?.accessModes?.length ?? 0;
   const size = ({ spec }: PersistentVolume) => quantityValue(spec?.capacity?.storage);
   return matchingVolumes.sort(
-    (a, b) => modes(a) - modes(b) || size(a) - size(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
+    (a, b) => accessModeCountOf(a) - accessModeCountOf(b) || size(a) - size(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
   )[0];
 }

@@ -13,13 +13,13 @@ export const migratedDrivers: ReadonlyMap<string, string> = new Map([
   ['kubernetes.io/vsphere-volume', 'csi.vsphere.vmware.com'],
 ]);
 
-export function isBuiltIn(provisioner: string): boolean {
+export function isInTreeProvisioner(provisioner: string): boolean {
   return provisioner.startsWith('kubernetes.io/') && !migratedDrivers.has(provisioner);
 }
 
 export function hasExternalDeleter({ metadata, spec }: PersistentVolume): boolean {
   const provisioner = metadata.annotations?.[provisionedByAnnotation];
-  return provisioner ? !isBuiltIn(provisioner) : spec?.csi !== undefined;
+  return provisioner ? !isInTreeProvisioner(provisioner) : spec?.csi !== undefined;
 }
 
 /** Returns why Kubernetes' built-in plugins do not delete a released volume, or undefined if they do. */

@@ -23,7 +23,7 @@ const hostnameLabel = 'kubernetes.io/hostname';
  * Returns the node that the scheduler selected or, for Immediate binding, the
  * ready node with the fewest volumes.
  */
-function nodeFor(context: ControllerContext, selected: string | undefined): Node | undefined {
+function chooseNode(context: ControllerContext, selected: string | undefined): Node | undefined {
   const nodes = context.informer<Node>(nodeKind);
   if (selected !== undefined) return nodes.get(selected);
   const volumes = context.informer<PersistentVolume>(persistentVolumeKind).list();
@@ -59,7 +59,7 @@ export async function provision(
 ): Promise<void> {
   const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
     context.events.record(claim, { type, reason, message, trace: callContext.trace });
-  const node = nodeFor(context, selected);
+  const node = chooseNode(context, selected);
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
   const rejectionReason = unsupportedReason(claim);
   if (node === undefined || rejectionReason !== undefined) {
@@ -73,7 +73,7 @@ export async function provision(
   const folderAnnotations: Record<string, string> =
     path === undefined ? { [inDefaultFolderAnnotation]: 'true' } : {};
   const { namespace, uid } = claim.metadata;
-  const onNode = { matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }] };
+  const nodeSelectorTerm = { matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }] };
   const volume: PersistentVolume = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -92,7 +92,7 @@ export async function provision(
         ...(uid === undefined ? {} : { uid }),
       },
       hostPath: { path: `${root}/${name}`, type: 'DirectoryOrCreate' },
-      ...(shared !== 'true' && { nodeAffinity: { required: { nodeSelectorTerms: [onNode] } } }),
+      ...(shared !== 'true' && { nodeAffinity: { required: { nodeSelectorTerms: [nodeSelectorTerm] } } }),
     },
   };
   try {

@@ -21,10 +21,10 @@ const tolerated: readonly (readonly [key: string, effect: string])[] = [
 
 /** Adds the tolerations of DaemonSet pods: they stay on nodes with problems, and start on cordoned nodes. */
 function withDaemonTolerations(pod: Pod): Toleration[] {
-  const network =
+  const hostNetworkTaints =
     pod.spec?.hostNetwork === true ? [['node.kubernetes.io/network-unavailable', 'NoSchedule'] as const] : [];
   const tolerations = [...(pod.spec?.tolerations ?? [])];
-  for (const [key, effect] of [...tolerated, ...network]) {
+  for (const [key, effect] of [...tolerated, ...hostNetworkTaints]) {
     const index = tolerations.findIndex(
       (existing) => existing.key === key && existing.effect === effect && existing.operator === 'Exists',
     );
@@ -106,14 +106,14 @@ export function buildDaemonSetState(
       podsByNode.set(name, [...(podsByNode.get(name) ?? []), pod]);
   }
   // Creation times are whole seconds. Within a second, the outdated pod is the older one.
-  const order = (a: Pod, b: Pod) =>
+  const comparePods = (a: Pod, b: Pod) =>
     a.metadata.creationTimestamp === b.metadata.creationTimestamp
       ? Number(isUpdated(a)) - Number(isUpdated(b))
       : byAge(a, b);
   const nodes: DaemonNode[] = [];
   for (const node of cluster.nodes) {
     const { name } = node.metadata;
-    const pods = podsByNode.get(name)?.sort(order) ?? [];
+    const pods = podsByNode.get(name)?.sort(comparePods) ?? [];
     podsByNode.delete(name);
     const { shouldRun, mayStay } = nodeEligibility(template, node);
     if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
@@ -176,7 +176,7 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   const nodeStates = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
   const hasAvailablePod = ({ pods }: DaemonNode) => pods.some(isAvailable);
   const availableCount = nodeStates.filter(hasAvailablePod).length;
-  const outdated = nodeStates.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
+  const outdatedNodes = nodeStates.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
   // Replacing a pod that is not available costs no availability.
   const chooseNodes = (candidates: readonly DaemonNode[], room: number) => [
     ...candidates.filter((node) => !hasAvailablePod(node)),
@@ -184,16 +184,16 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   ];
   const surgeMax = surgeMaxOf(set, desiredCount);
   if (surgeMax === 0) {
-    const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, Math.ceil);
-    const room = Math.max(limit, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
-    return { nodesNeedingPod: [], remove: chooseNodes(outdated, room).flatMap(({ pods }) => pods) };
+    const unavailableMax = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, Math.ceil);
+    const room = Math.max(unavailableMax, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
+    return { nodesNeedingPod: [], remove: chooseNodes(outdatedNodes, room).flatMap(({ pods }) => pods) };
   }
   const surging = nodeStates.filter(({ pods }) => pods.length > 1).length;
-  const eligibleNodes = outdated.filter(({ shouldRun }) => shouldRun);
-  const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
+  const eligibleNodes = outdatedNodes.filter(({ shouldRun }) => shouldRun);
+  const misscheduledNodes = outdatedNodes.filter(({ shouldRun }) => !shouldRun);
   return {
     nodesNeedingPod: chooseNodes(eligibleNodes, surgeMax - surging).map(({ name }) => name),
-    remove: chooseNodes(misplaced, availableCount - desiredCount).flatMap(({ pods }) => pods),
+    remove: chooseNodes(misscheduledNodes, availableCount - desiredCount).flatMap(({ pods }) => pods),
   };
 }
 
@@ -203,15 +203,15 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
  */
 export function countDaemons({ nodes, isUpdated, isAvailable }: DaemonSetState): DaemonSetStatus {
   const desiredNodes = nodes.filter(({ shouldRun }) => shouldRun);
-  const order = (a: Pod, b: Pod) => Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
-  const oldest = desiredNodes.flatMap(({ pods }) => pods.toSorted(order)[0] ?? []);
-  const numberAvailable = oldest.filter(isAvailable).length;
+  const comparePods = (a: Pod, b: Pod) => Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
+  const oldestPods = desiredNodes.flatMap(({ pods }) => pods.toSorted(comparePods)[0] ?? []);
+  const numberAvailable = oldestPods.filter(isAvailable).length;
   return {
     desiredNumberScheduled: desiredNodes.length,
-    currentNumberScheduled: oldest.length,
+    currentNumberScheduled: oldestPods.length,
     numberMisscheduled: nodes.length - desiredNodes.length,
-    numberReady: oldest.filter(isReady).length,
-    updatedNumberScheduled: oldest.filter(isUpdated).length,
+    numberReady: oldestPods.filter(isReady).length,
+    updatedNumberScheduled: oldestPods.filter(isUpdated).length,
     numberAvailable,
     numberUnavailable: desiredNodes.length - numberAvailable,
   };

@@ -54,9 +54,9 @@ export const daemonSetController: Controller = {
       changed: (node, old) => (old === undefined || affectsDaemonSets(node, old)) && enqueueAll(),
       deleted: enqueueAll,
     });
-    const owners: OwnerType<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
-    watchOwnedPods(context, owners, queue, expectations);
-    watchOwned(context, owners, controllerRevisionKind, queue);
+    const ownerType: OwnerType<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
+    watchOwnedPods(context, ownerType, queue, expectations);
+    watchOwned(context, ownerType, controllerRevisionKind, queue);
     const controller = new DaemonManager(context, queue, expectations);
     return (key, callContext) => controller.reconcile(key, callContext);
   },
@@ -107,7 +107,7 @@ class DaemonManager {
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
     const state = buildDaemonSetState(set, template, { nodes, pods }, nowMs);
-    const failure = settled ? await this.#manage(key, state, template, callContext) : undefined;
+    const failure = settled ? await this.#syncPods(key, state, template, callContext) : undefined;
     const status = {
       ...set.status,
       ...countDaemons(state),
@@ -116,11 +116,11 @@ class DaemonManager {
     };
     if (!sameStatus(daemonSetKind, status, set.status))
       await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, callContext);
-    const live = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
-    const unused = all.filter((revision) => revision !== update && !live.has(hashOf(revision)));
+    const usedHashes = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
+    const unused = all.filter((revision) => revision !== update && !usedHashes.has(hashOf(revision)));
     await truncateHistory(context, set, { unused, counted: all.length - 1 }, callContext);
-    const minReady = set.spec.minReadySeconds ?? 0;
-    const availableInMs = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
+    const minReadySeconds = set.spec.minReadySeconds ?? 0;
+    const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;
@@ -137,7 +137,7 @@ class DaemonManager {
     return { nodesNeedingPod, remove: [...remove, ...finishedPodsToDelete] };
   }
 
-  async #manage(
+  async #syncPods(
     key: string,
     state: DaemonSetState,
     template: Pod,
@@ -157,10 +157,10 @@ class DaemonManager {
       (node, podCall) => createPod(context, set, pinToNode(template, node), podCall),
       () => this.#expectations.creationObserved(key),
     );
-    const notDeleted = await deletePods(context, set, toDelete, callContext, (uid) =>
+    const deleteError = await deletePods(context, set, toDelete, callContext, (uid) =>
       this.#expectations.deletionObserved(key, uid),
     );
-    return failure ?? notDeleted;
+    return failure ?? deleteError;
   }
 
   /** Returns whether the replacement of a failed pod must wait. A changed spec ends the wait. */
@@ -174,10 +174,10 @@ class DaemonManager {
       return true;
     }
     const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.count, 20));
-    const isLongAgo = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
+    const isBackoffExpired = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
     this.#backoffs.set(slot, {
       generation,
-      count: isLongAgo ? 0 : backoff.count + 1,
+      count: isBackoffExpired ? 0 : backoff.count + 1,
       untilMs: nowMs + delayMs,
     });
     return false;

@@ -2,7 +2,7 @@ import type { Deployment } from '@kubelab/api';
 import { resolvePercent } from '../../common/percent.js';
 
 export const desiredReplicasAnnotation = 'deployment.kubernetes.io/desired-replicas';
-export const maxAnnotation = 'deployment.kubernetes.io/max-replicas';
+export const maxReplicasAnnotation = 'deployment.kubernetes.io/max-replicas';
 
 export function surgeOf(deployment: Deployment): number {
   const { replicas = 1, strategy } = deployment.spec ?? {};
@@ -24,5 +24,5 @@ export function maxUnavailableOf(deployment: Deployment): number {
  */
 export function sizeAnnotations(deployment: Deployment): Record<string, string> {
   const replicas = deployment.spec?.replicas ?? 1;
-  return { [desiredReplicasAnnotation]: String(replicas), [maxAnnotation]: String(replicas + surgeOf(deployment)) };
+  return { [desiredReplicasAnnotation]: String(replicas), [maxReplicasAnnotation]: String(replicas + surgeOf(deployment)) };
 }

@@ -9,8 +9,8 @@ import {
 import { byAge } from '../../common/age.js';
 import { isSameTemplate } from '../../common/templates.js';
 import { controllerReference } from '../../owners.js';
-import { desiredReplicasAnnotation, maxAnnotation, sizeAnnotations } from './deployment-limits.js';
-import { nextSize } from './deployment-rollout.js';
+import { desiredReplicasAnnotation, maxReplicasAnnotation, sizeAnnotations } from './deployment-limits.js';
+import { computeNextSize } from './deployment-rollout.js';
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
 const historyAnnotation = 'deployment.kubernetes.io/revision-history';
@@ -20,11 +20,11 @@ const hashLabel = 'pod-template-hash';
 const historyLengthMax = 2_000;
 const nameLengthMax = 253;
 /** Annotations that are never copied between a Deployment and its ReplicaSets. */
-const notCopied = new Set([
+const annotationsToSkip = new Set([
   revisionAnnotation,
   historyAnnotation,
   desiredReplicasAnnotation,
-  maxAnnotation,
+  maxReplicasAnnotation,
   rollbackAnnotation,
   'kubectl.kubernetes.io/last-applied-configuration',
 ]);
@@ -73,7 +73,7 @@ export function missingAnnotations(
   const currentAnnotations = currentSet?.metadata.annotations ?? {};
   const annotationsToAdd = Object.fromEntries(
     Object.entries(deployment.metadata.annotations ?? {}).filter(
-      ([key, value]) => !notCopied.has(key) && (getField(currentAnnotations, key) ?? '') !== value,
+      ([key, value]) => !annotationsToSkip.has(key) && (getField(currentAnnotations, key) ?? '') !== value,
     ),
   );
   const currentRevision = currentSet === undefined ? 0n : revisionOf(currentSet);
@@ -101,7 +101,7 @@ export function revisedMetadata(
 }
 
 /** Builds the ReplicaSet for the current template, with the size of the rollout's first step. */
-export function newSet(deployment: Deployment, oldSets: readonly ReplicaSet[]): ReplicaSet {
+export function buildReplicaSet(deployment: Deployment, oldSets: readonly ReplicaSet[]): ReplicaSet {
   const { spec, metadata } = deployment;
   const hash = stableHash(spec?.template, deployment.status?.collisionCount ?? 0);
   const labels = { ...spec?.template.metadata?.labels, [hashLabel]: hash };
@@ -116,7 +116,7 @@ export function newSet(deployment: Deployment, oldSets: readonly ReplicaSet[]): 
       ownerReferences: [controllerReference(deploymentKind, deployment)],
     },
     spec: {
-      replicas: nextSize(deployment, 0, oldSets),
+      replicas: computeNextSize(deployment, 0, oldSets),
       minReadySeconds: spec?.minReadySeconds ?? 0,
       selector: { ...spec?.selector, matchLabels: { ...spec?.selector.matchLabels, [hashLabel]: hash } },
       template: withLabels(spec?.template, labels),
@@ -128,8 +128,8 @@ export function newSet(deployment: Deployment, oldSets: readonly ReplicaSet[]): 
 export function revertedTo(deployment: Deployment, set: ReplicaSet): Deployment {
   const { metadata, spec } = deployment;
   const annotations = Object.fromEntries([
-    ...Object.entries(metadata.annotations ?? {}).filter(([key]) => notCopied.has(key)),
-    ...Object.entries(set.metadata.annotations ?? {}).filter(([key]) => !notCopied.has(key)),
+    ...Object.entries(metadata.annotations ?? {}).filter(([key]) => annotationsToSkip.has(key)),
+    ...Object.entries(set.metadata.annotations ?? {}).filter(([key]) => !annotationsToSkip.has(key)),
   ]);
   return {
     ...deployment,

@@ -1,6 +1,6 @@
 import type { Deployment, ReplicaSet } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
-import { desiredReplicasAnnotation, maxAnnotation, maxUnavailableOf, surgeOf } from './deployment-limits.js';
+import { desiredReplicasAnnotation, maxReplicasAnnotation, maxUnavailableOf, surgeOf } from './deployment-limits.js';
 
 export interface ScaleStep {
   readonly set: ReplicaSet;
@@ -26,12 +26,12 @@ export function planRollout(
   if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || used.length > 0))
     return used.map((set) => ({ set, replicas: 0 }));
   if (currentSet === undefined) return [];
-  const replicas = nextSize(deployment, sizeOf(currentSet), oldSets);
+  const replicas = computeNextSize(deployment, sizeOf(currentSet), oldSets);
   return replicas === sizeOf(currentSet) ? scaleDown(deployment, currentSet, used) : [{ set: currentSet, replicas }];
 }
 
 /** Returns the size to which the current set may grow. */
-export function nextSize(deployment: Deployment, size: number, oldSets: readonly ReplicaSet[]): number {
+export function computeNextSize(deployment: Deployment, size: number, oldSets: readonly ReplicaSet[]): number {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
   return Math.min(desiredReplicas, Math.max(size, desiredReplicas + surgeOf(deployment) - total(oldSets)));
 }
@@ -43,10 +43,10 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
   const shrink = (sets: readonly ReplicaSet[], budget: number, removable: (set: ReplicaSet) => number) => {
     let remainingBudget = budget;
     return sets.map((set) => {
-      const less = Math.min(removable(set), remainingBudget);
-      if (less <= 0 || set.spec === undefined) return set;
-      remainingBudget -= less;
-      const replicas = sizeOf(set) - less;
+      const reduction = Math.min(removable(set), remainingBudget);
+      if (reduction <= 0 || set.spec === undefined) return set;
+      remainingBudget -= reduction;
+      const replicas = sizeOf(set) - reduction;
       steps.push({ set, replicas });
       return { ...set, spec: { ...set.spec, replicas } };
     });
@@ -120,7 +120,7 @@ function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
  */
 function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number, assignedDelta: number): number {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  const previousMax = Number(set.metadata.annotations?.[maxAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
+  const previousMax = Number(set.metadata.annotations?.[maxReplicasAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
     desiredReplicas === 0
       ? -sizeOf(set)

@@ -13,7 +13,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { isOwnedBy } from '../../owners.js';
 import { sizeAnnotations } from './deployment-limits.js';
-import { byRevision, currentSetOf, missingAnnotations, newSet } from './deployment-revisions.js';
+import { byRevision, currentSetOf, missingAnnotations, buildReplicaSet } from './deployment-revisions.js';
 import type { ScaleStep } from './deployment-rollout.js';
 import { withProgress } from './deployment-status.js';
 
@@ -26,7 +26,7 @@ export async function createReplicaSet(
   old: readonly ReplicaSet[],
   callContext: CallContext,
 ): Promise<ReplicaSet> {
-  const set = newSet(deployment, old);
+  const set = buildReplicaSet(deployment, old);
   const { namespace, name } = set.metadata;
   const replicas = set.spec?.replicas ?? 0;
   const client = context.client.for<ReplicaSet>(replicaSetKind);

@@ -117,8 +117,8 @@ export function statusWithCounts(deployment: Deployment, sets: DeploymentReplica
     ...(countsTerminating && { terminatingReplicas: sum(({ status }) => status?.terminatingReplicas) }),
     unavailableReplicas: Math.max(0, sum(({ spec }) => spec?.replicas) - availableReplicas),
   };
-  const isEnough = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
-  return ensureCondition(counts, isEnough ? availableCondition : unavailable, nowMs);
+  const hasMinimumAvailability = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
+  return ensureCondition(counts, hasMinimumAvailability ? availableCondition : unavailable, nowMs);
 }
 
 /**
@@ -165,10 +165,10 @@ function updateProgressing(
 }
 
 function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus): boolean {
-  const outdated = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
+  const outdatedCountOf = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
   const progressFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
   return (
-    outdated(newStatus) < outdated(oldStatus) || progressFields.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
+    outdatedCountOf(newStatus) < outdatedCountOf(oldStatus) || progressFields.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
   );
 }
 
@@ -181,8 +181,8 @@ export function msUntilDeadline({ spec, status }: Deployment, nowMs: number): nu
 
 export function isComplete({ metadata, spec }: Deployment, status: DeploymentStatus | undefined): boolean {
   const { updatedReplicas = 0, replicas = 0, availableReplicas = 0, observedGeneration = 0 } = status ?? {};
-  const isWhole = [updatedReplicas, replicas, availableReplicas].every(
+  const hasAllReplicas = [updatedReplicas, replicas, availableReplicas].every(
     (count) => count === (spec?.replicas ?? 1),
   );
-  return isWhole && observedGeneration >= (metadata.generation ?? 0);
+  return hasAllReplicas && observedGeneration >= (metadata.generation ?? 0);
 }

@@ -66,15 +66,15 @@ async function reconcile(
   const sets = await claimSets(context, stored, callContext);
   const nowMs = context.world.clock.nowMs();
   const deployment = withPauseAndStart(stored, sets.currentSet, nowMs);
-  const mayRoll =
+  const mayAdvanceRollout =
     stored.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, callContext));
-  const rollback = mayRoll ? planRollback(stored, sets) : undefined;
+  const rollback = mayAdvanceRollout ? planRollback(stored, sets) : undefined;
   if (rollback !== undefined) {
     await context.client.for<Deployment>(deploymentKind).update(rollback.next, callContext);
     context.events.record(stored, rollback.event);
     return undefined;
   }
-  const next = mayRoll
+  const next = mayAdvanceRollout
     ? await advanceRollout(context, deployment, sets, callContext)
     : {
         ...deployment,
@@ -85,7 +85,7 @@ async function reconcile(
   // does not increase the generation.
   if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
-  const remainingMs = mayRoll ? msUntilDeadline(next, nowMs) : undefined;
+  const remainingMs = mayAdvanceRollout ? msUntilDeadline(next, nowMs) : undefined;
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
 
@@ -136,13 +136,13 @@ async function advanceRollout(
   let { currentSet } = sets;
   let deployment = before;
   const nowMs = context.world.clock.nowMs();
-  const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
-  if (currentSet === undefined && !isDraining) {
+  const waitsForOldPods = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
+  if (currentSet === undefined && !waitsForOldPods) {
     currentSet = await createReplicaSet(context, deployment, oldSets, callContext);
     const message = `Created new replica set "${currentSet.metadata.name}"`;
     deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
   }
-  for (const step of planRollout(deployment, currentSet, oldSets, isDraining))
+  for (const step of planRollout(deployment, currentSet, oldSets, waitsForOldPods))
     await scale(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
   if (isComplete(deployment, deployment.status)) await pruneOldReplicaSets(context, deployment, oldSets, callContext);

@@ -118,7 +118,7 @@ class ReplicaManager<T extends Replicated> {
     const availabilities = activePods.map((pod) => availability(pod, minReadySeconds, nowMs));
     const available = availabilities.filter((state) => state.available).length;
     await this.#writeStatus(set, { activePods, available, failure, mayScale }, callContext);
-    const availableInMs = availabilities.flatMap((state) => state.inMs ?? []);
+    const availableInMs = availabilities.flatMap((state) => state.availableInMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;
@@ -159,12 +159,12 @@ class ReplicaManager<T extends Replicated> {
    */
   #related(set: T): Pod[] {
     const { namespace } = set.metadata;
-    const owner = controllerOf(set)?.uid;
-    if (owner === undefined) return [];
+    const ownerUid = controllerOf(set)?.uid;
+    if (ownerUid === undefined) return [];
     const siblings = this.#context
       .informer<T>(this.#replicated.kind)
       .inNamespace(namespace)
-      .filter((candidate) => controllerOf(candidate)?.uid === owner);
+      .filter((candidate) => controllerOf(candidate)?.uid === ownerUid);
     const uids = new Set(siblings.map((sibling) => sibling.metadata.uid));
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
     return pods.filter((pod) => isActive(pod) && uids.has(controllerOf(pod)?.uid));
@@ -193,8 +193,8 @@ class ReplicaManager<T extends Replicated> {
   }
 
   #terminating({ metadata: { namespace, uid } }: T): Pick<ReplicaSetStatus, 'terminatingReplicas'> {
-    const isCounted = hasFeature(this.#context.world, 'DeploymentReplicaSetTerminatingReplicas');
-    if (!isCounted || this.#replicated.kind !== replicaSetKind) return {};
+    const isFeatureEnabled = hasFeature(this.#context.world, 'DeploymentReplicaSetTerminatingReplicas');
+    if (!isFeatureEnabled || this.#replicated.kind !== replicaSetKind) return {};
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
     const terminating = pods.filter(
       (pod) => isTerminating(pod) && !isFinished(pod) && controllerOf(pod)?.uid === uid,

@@ -125,16 +125,16 @@ export async function syncClaimOwners(
   let isChanged = false;
   for (const claim of findClaims(context, set, ordinal)) {
     const currentOwners = claim.metadata.ownerReferences ?? [];
-    const managed = currentOwners.filter(
+    const managedOwners = currentOwners.filter(
       (reference) =>
         reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
     );
-    const otherOwners = currentOwners.filter((reference) => !managed.includes(reference));
+    const otherOwners = currentOwners.filter((reference) => !managedOwners.includes(reference));
     // An object has at most one controller, so the policy does not apply to another controller's claim.
     const desiredOwners = otherOwners.some(({ controller }) => controller === true)
       ? []
       : retentionOwners(set, pod, isScaledDown);
-    if (deepEqual(managed, desiredOwners)) continue;
+    if (deepEqual(managedOwners, desiredOwners)) continue;
     const { name, uid, resourceVersion } = claim.metadata;
     const patch = { metadata: { uid, resourceVersion, ownerReferences: [...otherOwners, ...desiredOwners] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);

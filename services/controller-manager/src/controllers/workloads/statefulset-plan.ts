@@ -21,14 +21,14 @@ export interface Slot {
 
 export type FilledSlot = Slot & { readonly pod: Pod };
 
-export interface Layout {
+export interface SlotLayout {
   /** One slot per wanted replica, beginning with the start ordinal. */
   readonly slots: readonly Slot[];
   /** Surplus pods, highest ordinal first. They are deleted in this order. */
   readonly condemnedSlots: readonly FilledSlot[];
 }
 
-export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
+export function assignSlots(set: StatefulSet, pods: readonly Pod[]): SlotLayout {
   const startOrdinal = set.spec?.ordinals?.start ?? 0;
   const endOrdinal = startOrdinal + (set.spec?.replicas ?? 1);
   const podsByOrdinal = new Map<number, Pod>();
@@ -63,36 +63,36 @@ export function isAvailable(set: StatefulSet, pod: Pod | undefined, nowMs: numbe
  */
 export function planStatefulSet(
   set: StatefulSet,
-  layout: Layout,
+  layout: SlotLayout,
   revisions: { readonly update: string },
   nowMs: number,
 ): Step[] {
-  const ordered = set.spec?.podManagementPolicy !== 'Parallel';
+  const isOrdered = set.spec?.podManagementPolicy !== 'Parallel';
   const steps: Step[] = [];
   for (const { ordinal, pod } of layout.slots) {
     if (pod === undefined) steps.push({ do: 'create', ordinal });
     else if (isFinished(pod) && !isTerminating(pod)) steps.push({ do: 'delete', pod });
     else if (isAvailable(set, pod, nowMs)) continue;
-    if (ordered) return steps;
+    if (isOrdered) return steps;
   }
   const firstUnhealthyPod = [...layout.slots, ...[...layout.condemnedSlots].reverse()].find(
     ({ pod }) => pod !== undefined && !isAvailable(set, pod, nowMs),
   )?.pod;
   for (const { pod } of layout.condemnedSlots) {
     if (isTerminating(pod)) {
-      if (ordered) return steps;
+      if (isOrdered) return steps;
       continue;
     }
     // Deleting another pod while one is unhealthy would make two unavailable at the same time.
-    if (ordered && !isAvailable(set, pod, nowMs) && pod !== firstUnhealthyPod) return steps;
+    if (isOrdered && !isAvailable(set, pod, nowMs) && pod !== firstUnhealthyPod) return steps;
     steps.push({ do: 'delete', pod });
-    if (ordered) return steps;
+    if (isOrdered) return steps;
   }
   return [...steps, ...planUpdate(set, layout, revisions.update, nowMs)];
 }
 
 /** Deletes pods of other revisions, highest ordinal first, but at most as many as may be unavailable. */
-function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: number): Step[] {
+function planUpdate(set: StatefulSet, layout: SlotLayout, update: string, nowMs: number): Step[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return [];
   const startOrdinal = set.spec?.ordinals?.start ?? 0;

@@ -1,6 +1,6 @@
 import { ApiError, type Pod, type PodTemplateSpec, podKind, type StatefulSet } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { lostPodsOf } from '../../common/lost-pods.js';
+import { getLostPodTracker } from '../../common/lost-pods.js';
 import { podFromTemplate } from '../../common/pod-control.js';
 import { revisionHashLabel } from '../../common/revisions.js';
 import type { ControllerContext } from '../../controller.js';
@@ -89,7 +89,7 @@ export function createStatefulPod(
     await ensureClaims(context, set, ordinal, callContext);
     const timeMs = context.tracer?.nowMs();
     const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
-    lostPodsOf(context).recordCreation(set, createdPod, { timeMs, trace: callContext.trace });
+    getLostPodTracker(context).recordCreation(set, createdPod, { timeMs, trace: callContext.trace });
   });
 }
 

@@ -19,8 +19,8 @@ import { availability, isReady, isTerminating } from '../../pods.js';
 import { ensureClaims, hasStaleClaim, syncClaimOwners } from './statefulset-claims.js';
 import {
   isAvailable,
-  type Layout,
-  layOut,
+  type SlotLayout,
+  assignSlots,
   needsCurrentRevision,
   ordinalOf,
   planStatefulSet,
@@ -98,7 +98,7 @@ async function reconcile(
   const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
   const current = all.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
   const revisionNames = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
-  const layout = layOut(set, pods);
+  const layout = assignSlots(set, pods);
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
   try {
@@ -110,14 +110,14 @@ async function reconcile(
     failure = error;
   }
   await writeStatus(context, set, pods, { collisionCount, ...revisionNames }, callContext);
-  const live = new Set([
+  const usedRevisions = new Set([
     ...Object.values(revisionNames),
     ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
   ]);
-  const unused = all.filter(({ metadata }) => !live.has(metadata.name));
+  const unused = all.filter(({ metadata }) => !usedRevisions.has(metadata.name));
   await truncateHistory(context, set, { unused, counted: unused.length }, callContext);
-  const minReady = set.spec.minReadySeconds ?? 0;
-  const availableInMs = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
+  const minReadySeconds = set.spec.minReadySeconds ?? 0;
+  const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
   if (availableInMs.length > 0) queue.addAfter(key, Math.min(...availableInMs) + 50);
   if (failure !== undefined) throw failure;
   return undefined;
@@ -127,7 +127,7 @@ async function reconcile(
 async function repair(
   context: ControllerContext,
   set: StatefulSet,
-  layout: Layout,
+  layout: SlotLayout,
   nowMs: number,
   callContext: CallContext,
 ): Promise<void> {

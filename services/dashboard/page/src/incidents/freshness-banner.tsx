@@ -7,7 +7,7 @@ import { tab } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
 
 /** Data older than this counts as stale. Incidents are normally polled at least every two seconds. */
-const overdueMs = 6_000;
+const staleAfterMs = 6_000;
 
 /**
  * Warns that incident data is stale or incomplete because the history service (history-0) is lagging, slow or
@@ -24,7 +24,7 @@ export function FreshnessBanner(props: {
   const waitedMs = nowMs.value - receivedMs.value;
   // Skip the age check for an in-browser cluster: its clock can run fast, which would make fresh data look
   // stale.
-  if (error || (waitedMs > overdueMs && tab.value === undefined))
+  if (error || (waitedMs > staleAfterMs && tab.value === undefined))
     return (
       <Banner tone="warn" title="Incidents are not up to date.">
         This data is {ageText(waitedMs + (freshness?.ageMs ?? 0))} old:{' '}

@@ -39,13 +39,13 @@ export function IncidentDetail({ id }: { readonly id: string }) {
       </IncidentReport>
     );
   if (error === undefined) return <div class="loading" aria-busy="true" />;
-  const isUnknown = error instanceof ApiError && (error.code === 404 || error.code === 400);
+  const isNotFound = error instanceof ApiError && (error.code === 404 || error.code === 400);
   return (
     <Notice
-      tone={isUnknown ? 'plain' : 'bad'}
-      title={isUnknown ? 'Incident not found' : 'Incidents could not be loaded'}
+      tone={isNotFound ? 'plain' : 'bad'}
+      title={isNotFound ? 'Incident not found' : 'Incidents could not be loaded'}
     >
-      {isUnknown ? null : `${error.message}. `}
+      {isNotFound ? null : `${error.message}. `}
       <a href="#/incidents">All incidents</a>
     </Notice>
   );
@@ -94,7 +94,7 @@ function IncidentReport(props: {
         incidentMarkup(incident, rows, {
           step: stepLink,
           selectedStep,
-          related: linksOf,
+          related: linksForStep,
           incident: (id) => link('/incidents', String(id)),
         }),
       )}
@@ -103,7 +103,7 @@ function IncidentReport(props: {
 }
 
 /** Returns links to the logs and the trace of a timeline step. */
-function linksOf({
+function linksForStep({
   instance,
   kind,
   subject,

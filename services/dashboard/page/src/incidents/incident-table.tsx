@@ -1,6 +1,6 @@
 import { dateText, recoveryText } from '@kubelab/history/incident-words';
 import type { IncidentList, IncidentSummary } from '@kubelab/history/incidents';
-import { impactSummary } from '../model/impact-summary.js';
+import { summarizeImpact } from '../model/impact-summary.js';
 import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { FreshnessBanner } from './freshness-banner.js';
@@ -62,7 +62,7 @@ export function IncidentTable() {
 
 function IncidentRow({ incident }: { readonly incident: IncidentSummary }) {
   const { id, title, state, open: openProblems, stepCount, startMs } = incident;
-  const impact = incident.effect && impactSummary(incident.effect);
+  const impact = incident.effect && summarizeImpact(incident.effect);
   return (
     <tr>
       <td class="number muted">{id}</td>

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import './catalog.css';
 import TopologyView from '../live/topology/topology-view.js';
-import { isAtGuide } from './open-guide.js';
+import { isGuideRoute } from './open-guide.js';
 
 /**
  * The layout shared by the lists of chapters, labs and exercises. While a list item is open, shows the
@@ -9,15 +9,15 @@ import { isAtGuide } from './open-guide.js';
  */
 export function Catalog(props: {
   readonly title: string;
-  readonly lead: string;
+  readonly intro: string;
   readonly children: ComponentChildren;
 }) {
-  if (isAtGuide.value) return <TopologyView />;
+  if (isGuideRoute.value) return <TopologyView />;
   return (
     <div class="catalog">
       <header>
         <h1>{props.title}</h1>
-        <p class="catalog-lead">{props.lead}</p>
+        <p class="catalog-lead">{props.intro}</p>
       </header>
       {props.children}
     </div>

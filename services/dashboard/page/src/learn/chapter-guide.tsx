@@ -2,7 +2,7 @@ import { useEffect } from 'preact/hooks';
 import { navigate, link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { chapters, courseTexts } from './chapters.js';
-import { LinkedChapters, Markdown } from './markdown.js';
+import { ChapterLookupContext, Markdown } from './markdown.js';
 import { guidePathSegments, turnTo } from './open-guide.js';
 import { markCompleted } from './progress.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
@@ -14,11 +14,11 @@ export default function ChapterGuide() {
   const page = Number(pageText);
   const chapter = courseTexts.get(name);
   const section = chapter?.sections[page - 1];
-  const isLast = page === chapter?.sections.length;
+  const isLastPage = page === chapter?.sections.length;
   useStage(section?.stage ?? {}, `${name}/${page}`);
   useEffect(() => {
-    if (isLast) markCompleted('chapter', name);
-  }, [name, isLast]);
+    if (isLastPage) markCompleted('chapter', name);
+  }, [name, isLastPage]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
   const chapterIndex = chapters.indexOf(chapter);
   const [previous, nextChapter] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
@@ -29,8 +29,8 @@ export default function ChapterGuide() {
   const footer = (
     <Pager
       onBack={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
-      onNext={isLast ? show(nextChapter?.name) : show(name, page + 1)}
-      nextLabel={!isLast ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
+      onNext={isLastPage ? show(nextChapter?.name) : show(name, page + 1)}
+      nextLabel={!isLastPage ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >
       <PageIndicator page={page} pages={chapter.sections.length} />
     </Pager>
@@ -43,9 +43,9 @@ export default function ChapterGuide() {
       page={page}
       footer={footer}
     >
-      <LinkedChapters.Provider value={(linked) => courseTexts.get(linked || name)}>
+      <ChapterLookupContext.Provider value={(linkedName) => courseTexts.get(linkedName || name)}>
         <Markdown tokens={section.blocks} />
-      </LinkedChapters.Provider>
+      </ChapterLookupContext.Provider>
     </Slide>
   );
 }

@@ -45,7 +45,7 @@ function CopyButton({ text }: { readonly text: string }) {
   };
   return (
     <button type="button" class="command" onClick={(event) => void copy(event.currentTarget)}>
-      <Label text={text} actionLabel={actionLabel} />
+      <CommandLabel text={text} actionLabel={actionLabel} />
     </button>
   );
 }
@@ -64,11 +64,11 @@ function RunButton({ page, text }: Step) {
     };
   }, [step]);
   const state = stateOf(step);
-  const latest = runsOf(step).at(-1);
-  const output = useRef<HTMLPreElement>(null);
+  const latestRun = runsOf(step).at(-1);
+  const outputRef = useRef<HTMLPreElement>(null);
   const wasClicked = useRef(false);
   useLayoutEffect(() => {
-    if (wasClicked.current) output.current?.scrollIntoView({ block: 'nearest' });
+    if (wasClicked.current) outputRef.current?.scrollIntoView({ block: 'nearest' });
   }, [state]);
   const runCommand = () => {
     wasClicked.current = true;
@@ -84,18 +84,18 @@ function RunButton({ page, text }: Step) {
         disabled={tools.value === undefined}
         onClick={runCommand}
       >
-        <Label text={text} actionLabel={actionLabels[state]} />
+        <CommandLabel text={text} actionLabel={actionLabels[state]} />
       </button>
-      {latest === undefined || latest.output.length === 0 ? null : (
-        <pre class="command-output" ref={output}>
-          {outputOf(latest)}
+      {latestRun === undefined || latestRun.output.length === 0 ? null : (
+        <pre class="command-output" ref={outputRef}>
+          {outputOf(latestRun)}
         </pre>
       )}
     </>
   );
 }
 
-function Label({ text, actionLabel }: { readonly text: string; readonly actionLabel: string }) {
+function CommandLabel({ text, actionLabel }: { readonly text: string; readonly actionLabel: string }) {
   const { line, comment } = splitComment(text);
   return (
     <>

@@ -8,7 +8,7 @@ export default function CourseView() {
   return (
     <Catalog
       title="Course"
-      lead="A hands-on introduction to Kubernetes. In each chapter, you use one part of the cluster and then break it."
+      intro="A hands-on introduction to Kubernetes. In each chapter, you use one part of the cluster and then break it."
     >
       <p>
         <a href="#/course/README">How the course works</a> · <a href="#/course/glossary">Glossary</a> ·{' '}

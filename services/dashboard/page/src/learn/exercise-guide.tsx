@@ -110,16 +110,16 @@ function ActionButton(props: {
 }
 
 function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
-  const obstacle = whyUnavailable(exercise);
+  const unavailableReason = whyUnavailable(exercise);
   const currentExercise = activeExercise.value;
   const footer = (
-    <ActionButton action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
+    <ActionButton action="start" class="button-primary slide-place" disabled={unavailableReason !== undefined}>
       Start the exercise
     </ActionButton>
   );
   return (
     <ExerciseSlide exercise={exercise} footer={footer}>
-      {obstacle === undefined ? (
+      {unavailableReason === undefined ? (
         <p>
           Starting the exercise creates this problem in your cluster. Find the cause, fix it, and check your
           fix.
@@ -128,7 +128,7 @@ function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
       ) : (
         <>
           <p class="callout callout-warn">
-            This exercise {obstacle}. Install kubelab on your machine and run:
+            This exercise {unavailableReason}. Install kubelab on your machine and run:
           </p>
           <Command text={`kubelab exercise start ${exercise.name}`} copyOnly />
         </>
@@ -143,14 +143,14 @@ function StartedExercise(props: {
 }) {
   const { exercise, nextExercise } = props;
   const { hints, hintsLeft, check, solution, explanation = '' } = exercise;
-  const isRepaired = check?.passed === true;
+  const isSolved = check?.passed === true;
   const footer = (
     <>
       <ActionButton action="end" class="button-quiet">
-        {isRepaired ? 'Clean up' : 'End'}
+        {isSolved ? 'Clean up' : 'End'}
       </ActionButton>
       <span class="slide-place" />
-      {isRepaired ? (
+      {isSolved ? (
         <a
           class="button button-primary"
           href={nextExercise === undefined ? '#/exercises' : link('/exercises', nextExercise.name)}
@@ -173,7 +173,7 @@ function StartedExercise(props: {
     </>
   );
   const solutionCommands = solution?.map((command, index) => <Command key={index} text={command} />);
-  if (isRepaired)
+  if (isSolved)
     return (
       <ExerciseSlide key="repaired" exercise={exercise} footer={footer}>
         <CheckResult check={check} />

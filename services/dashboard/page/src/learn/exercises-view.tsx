@@ -13,17 +13,17 @@ export default function ExercisesView() {
   return (
     <Catalog
       title="Exercises"
-      lead="A user reports a problem. Find the cause and fix it. If you get stuck, ask for a hint."
+      intro="A user reports a problem. Find the cause and fix it. If you get stuck, ask for a hint."
     >
       <MaterialLoader method={exerciseMethods.list}>
-        {({ exercises, invalid }: ExerciseList) => (
+        {({ exercises, invalid: fileErrors }: ExerciseList) => (
           <>
             <CatalogEntries
               entries={easiestFirst(exercises).map(toCatalogEntry)}
               doneLabel="solved"
               onReset={() => resetProgress('exercise')}
             />
-            {invalid.map((message) => (
+            {fileErrors.map((message) => (
               <Notice key={message} tone="warn" title="Invalid exercise file">
                 {message}
               </Notice>
@@ -37,7 +37,7 @@ export default function ExercisesView() {
 
 function toCatalogEntry(exercise: ExerciseSummary): CatalogEntry {
   const { name, title, symptom } = exercise;
-  const obstacle = whyUnavailable(exercise);
+  const unavailableReason = whyUnavailable(exercise);
   return {
     href: link('/exercises', name),
     title,
@@ -47,7 +47,7 @@ function toCatalogEntry(exercise: ExerciseSummary): CatalogEntry {
       <>
         <span class="badge">{formatTopicAndLevel(exercise)}</span>
         {activeExercise.value?.name === name ? <span class="badge badge-accent">started</span> : null}
-        {obstacle === undefined ? null : <span class="badge badge-warn">{obstacle}</span>}
+        {unavailableReason === undefined ? null : <span class="badge badge-warn">{unavailableReason}</span>}
       </>
     ),
   };

@@ -60,7 +60,7 @@ export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary)
 
 const exerciseCaller: ExerciseCaller = {
   call: (method, params) => callComponent(chaosComponent, method, params),
-  stream: latestMessages,
+  stream: streamLatestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, stepCount) => {
     activityLabel.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${stepCount}`;
@@ -73,7 +73,7 @@ const actions = {
   hint: { text: 'Fetching a hint', run: () => callComponent(chaosComponent, exerciseMethods.hint) },
   solve: { text: 'Fetching the solution', run: () => callComponent(chaosComponent, exerciseMethods.solve) },
   // This stream sends no messages, so next() resolves when the stream closes.
-  end: { text: 'Cleaning up', run: () => latestMessages(exerciseMethods.end, {}).next() },
+  end: { text: 'Cleaning up', run: () => streamLatestMessages(exerciseMethods.end, {}).next() },
 };
 
 export type ExerciseAction = keyof typeof actions;
@@ -96,7 +96,7 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
  * Yields only the newest pending message of a stream. After a reload, an in-browser cluster replays all setup
  * events, and only the last event can still need handling.
  */
-async function* latestMessages<Message>(method: string, params: object): AsyncGenerator<Message> {
+async function* streamLatestMessages<Message>(method: string, params: object): AsyncGenerator<Message> {
   const inbox: { latest?: Message | undefined; end?: { error: string | undefined } } = {};
   let wake = () => {};
   const receive = (update: typeof inbox) => {

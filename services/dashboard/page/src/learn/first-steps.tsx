@@ -19,13 +19,13 @@ export default function FirstSteps() {
   );
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
   useStage(stage, String(page));
-  const isLast = page === sections.length - 1;
+  const isLastPage = page === sections.length - 1;
   const turnPageBy = (offset: number) => () => turnTo(link('/start', String(page + offset)));
   const footer = (
     <Pager
       onBack={page === 0 ? undefined : turnPageBy(-1)}
-      onNext={isLast ? () => navigate('#/course') : turnPageBy(1)}
-      nextLabel={isLast ? 'The course' : 'Next'}
+      onNext={isLastPage ? () => navigate('#/course') : turnPageBy(1)}
+      nextLabel={isLastPage ? 'The course' : 'Next'}
     >
       <PageIndicator page={page + 1} pages={sections.length} />
     </Pager>

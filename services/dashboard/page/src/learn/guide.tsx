@@ -1,9 +1,9 @@
 import '../ui/prose.css';
 import './guide.css';
-import { type Lazy, LazyView } from '../lazy.js';
-import { closeGuide, guidePathSegments, guidePath, isAtGuide } from './open-guide.js';
+import { type LazyModule, LazyView } from '../lazy.js';
+import { closeGuide, guidePathSegments, guidePath, isGuideRoute } from './open-guide.js';
 
-const guides = new Map<string, Lazy>([
+const guides = new Map<string, LazyModule>([
   ['start', { title: 'First steps', load: () => import('./first-steps.js') }],
   ['course', { title: 'Course', load: () => import('./chapter-guide.js') }],
   ['exercises', { title: 'Exercises', load: () => import('./exercise-guide.js') }],
@@ -19,7 +19,7 @@ export default function Guide() {
     <>
       <header class={`guide-head guide-${kind}`}>
         <a href={`#/${kind}`}>{kind === 'start' ? guide.title : `‹ ${guide.title}`}</a>
-        {isAtGuide.value ? null : <a href={`#${guidePath.value}`}>Show the diagram</a>}
+        {isGuideRoute.value ? null : <a href={`#${guidePath.value}`}>Show the diagram</a>}
         <button
           type="button"
           class="button button-quiet"

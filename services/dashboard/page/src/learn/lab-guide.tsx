@@ -6,7 +6,7 @@ import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { WithCode } from './exercise-text.js';
-import { labPage, labRun, proceed, runningLab, startLab, stopLab } from './lab-run.js';
+import { labSlideIndex, labRun, proceed, runningLab, startLab, stopLab } from './lab-run.js';
 import { LabSteps } from './lab-steps.js';
 import { MaterialLoader } from './material.js';
 import { type LabRun, type LabSlide, slidesOf } from './model/lab-slides.js';
@@ -68,21 +68,21 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
 function RunningLab({ run }: { readonly run: LabRun }) {
   const [prediction, setExpected] = useState('');
   const slides = slidesOf(run);
-  const page = labPage.value;
+  const page = labSlideIndex.value;
   const slide = slides[page];
   const lesson = slide?.kind === 'goal' ? undefined : slide?.lesson;
   useStage({ ...run.lab, ...lesson }, String(page));
   if (slide === undefined) return null;
-  const isLast = page === slides.length - 1;
+  const isLastSlide = page === slides.length - 1;
   // The lab pauses at its latest question until the learner continues.
-  const isAsking = isLast && slide.kind === 'question' && run.result === undefined;
+  const awaitsPrediction = isLastSlide && slide.kind === 'question' && run.result === undefined;
   const submitPrediction = () => {
     void proceed(prediction.trim());
     setExpected('');
   };
-  const turn = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labPage.value += offset));
+  const turn = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset));
   const footer = (
-    <Pager onBack={turn(-1)} onNext={isAsking ? submitPrediction : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
+    <Pager onBack={turn(-1)} onNext={awaitsPrediction ? submitPrediction : turn(1)} nextLabel={awaitsPrediction ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>
@@ -95,7 +95,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
         <p class="callout callout-warn">The cluster is paused, so the lab is waiting.</p>
       ) : null}
       <SlideBody slide={slide} run={run} />
-      {isAsking && slide.lesson.ask !== undefined ? (
+      {awaitsPrediction && slide.lesson.ask !== undefined ? (
         <input
           class="input"
           aria-label="What do you expect?"
@@ -108,7 +108,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
       {run.result === undefined && page === Math.min(1, run.lessons.length) ? (
         <WatchCommands lab={run.lab} />
       ) : null}
-      {isLast && run.result !== undefined ? <Result run={run} /> : null}
+      {isLastSlide && run.result !== undefined ? <Result run={run} /> : null}
     </Slide>
   );
 }
@@ -138,7 +138,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
         <LabSteps stepNumbers={slide.steps} run={run} />
       </>
     );
-  const { explain, ask: question, answer, look = [] } = slide.lesson;
+  const { explain, ask: question, answer, look: watchCommands = [] } = slide.lesson;
   if (slide.kind === 'question')
     return (
       <>
@@ -164,7 +164,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
         </Callout>
       ) : null}
       {slide.isComplete
-        ? look.map((command) => <Command key={command} text={command} lesson={slide.step} />)
+        ? watchCommands.map((command) => <Command key={command} text={command} lesson={slide.step} />)
         : null}
     </>
   );

@@ -20,12 +20,12 @@ runningLab.subscribe((lab) => {
   announcedLab.value = lab && { name: lab.name, title: lab.title, stop: stopLab };
 });
 /** The index of the slide that is shown. */
-export const labPage = signal(0);
+export const labSlideIndex = signal(0);
 
 const storedPage = storedList(sessionStorage, 'kubelab-lab-page');
 /** After a reload: the slide to restore once enough of the lab's events have been replayed. Otherwise 0. */
 let resumedPage = 0;
-labPage.subscribe((page) => {
+labSlideIndex.subscribe((page) => {
   if (labRun.value !== undefined) storedPage.value = [String(page)];
 });
 
@@ -64,13 +64,13 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
         updateRun((run) => withEvent(run, event));
         if ('loan' in event && event.loan !== undefined)
           grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abortLab(error));
-        if ('lesson' in event && labRun.value?.lessons.length === 1) labPage.value = 1;
+        if ('lesson' in event && labRun.value?.lessons.length === 1) labSlideIndex.value = 1;
         if (resumedPage > 0) restorePage();
         if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);
       },
       closed: (error) => {
-        const isRewound = tab.value?.phase.value.type === 'replaying';
-        if (!isStopped && !isRewound) markRunFailed(error ?? 'The lab stopped without a result.');
+        const isRewinding = tab.value?.phase.value.type === 'replaying';
+        if (!isStopped && !isRewinding) markRunFailed(error ?? 'The lab stopped without a result.');
       },
     },
   );
@@ -84,7 +84,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
 export function stopLab(): void {
   endStream();
   labRun.value = undefined;
-  labPage.value = 0;
+  labSlideIndex.value = 0;
   resumedPage = 0;
 }
 
@@ -96,7 +96,7 @@ export async function proceed(prediction: string): Promise<void> {
       reached === run.lessons.at(-1) ? { prediction, ...reached } : reached,
     ),
   }));
-  labPage.value += 1;
+  labSlideIndex.value += 1;
   resumedPage = 0;
   try {
     await callComponent('chaos-0', 'scenario.proceed');
@@ -119,8 +119,8 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
 }
 
 function restorePage(): void {
-  if (labRun.value !== undefined) labPage.value = Math.min(resumedPage, slidesOf(labRun.value).length - 1);
-  if (labPage.value === resumedPage) resumedPage = 0;
+  if (labRun.value !== undefined) labSlideIndex.value = Math.min(resumedPage, slidesOf(labRun.value).length - 1);
+  if (labSlideIndex.value === resumedPage) resumedPage = 0;
 }
 
 // After the cluster is rewound, reset the lab only if it was not running at the target time. Otherwise keep

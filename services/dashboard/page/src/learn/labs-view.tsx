@@ -10,7 +10,7 @@ export default function LabsView() {
   return (
     <Catalog
       title="Labs"
-      lead="A lab breaks one part of the cluster. Predict what will happen, then watch the cluster recover."
+      intro="A lab breaks one part of the cluster. Predict what will happen, then watch the cluster recover."
     >
       <MaterialLoader method="lab.list">
         {({ labs }: { labs: readonly LabSummary[] }) => (

@@ -12,7 +12,7 @@ import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
 import { tools } from './steps.js';
 
 /** Provides the function that looks up a linked chapter by name. An empty name means the current chapter. */
-export const LinkedChapters = createContext((_name: string): Chapter | undefined => undefined);
+export const ChapterLookupContext = createContext((_name: string): Chapter | undefined => undefined);
 
 /**
  * Renders course Markdown. HTML and unknown tokens are shown as plain text, and links never lead outside the
@@ -115,7 +115,7 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
 }
 
 function Link({ href, children }: { readonly href: string; readonly children: string }) {
-  const findChapter = useContext(LinkedChapters);
+  const findChapter = useContext(ChapterLookupContext);
   const target = parseCourseLink(href);
   if (target.to === 'file')
     return (

@@ -13,25 +13,25 @@ const listRoutePattern = /^\/(labs|course|exercises)\/?$/;
 /** `kubelab site --only-own` adds this element. Such a site has neither the course nor the first steps. */
 export const hasOnlyCustomMaterial = document.querySelector('meta[name=kubelab-only-own]') !== null;
 
-const opened = storedList(sessionStorage, 'kubelab-guide');
+const storedPath = storedList(sessionStorage, 'kubelab-guide');
 
 /** The path of the open guide, such as `/course/scheduler/2`. */
-export const guidePath = computed(() => opened.value[0]);
+export const guidePath = computed(() => storedPath.value[0]);
 export const guidePathSegments = computed(() => guidePath.value?.split('/').slice(1) ?? []);
-export const isAtGuide = computed(() => guideRoutePattern.test(route.value.path));
+export const isGuideRoute = computed(() => guideRoutePattern.test(route.value.path));
 
 route.subscribe(({ path }) => {
-  if (guideRoutePattern.test(path)) opened.value = [path];
-  else if (listRoutePattern.test(path)) opened.value = [];
+  if (guideRoutePattern.test(path)) storedPath.value = [path];
+  else if (listRoutePattern.test(path)) storedPath.value = [];
 });
 
 /** Shows another page of a guide. `target` is a result of link(). */
 export function turnTo(target: string): void {
-  if (isAtGuide.peek()) navigate(target, { replace: true });
-  else opened.value = [target.slice(1)];
+  if (isGuideRoute.peek()) navigate(target, { replace: true });
+  else storedPath.value = [target.slice(1)];
 }
 
 export function closeGuide(): void {
-  opened.value = [];
-  if (isAtGuide.peek()) navigate('#/');
+  storedPath.value = [];
+  if (isGuideRoute.peek()) navigate('#/');
 }

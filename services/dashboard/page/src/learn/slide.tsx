@@ -30,11 +30,11 @@ export function Slide(props: {
 
 /** Shows the page number, and how many of the page's commands are not done yet. */
 export function PageIndicator({ page, pages }: { readonly page: number; readonly pages: number }) {
-  const { length } = pendingSteps.value;
+  const { length: pendingCount } = pendingSteps.value;
   return (
     <>
       {page} / {pages}
-      {length === 0 ? null : <strong class="slide-open"> · {length} to run</strong>}
+      {pendingCount === 0 ? null : <strong class="slide-open"> · {pendingCount} to run</strong>}
     </>
   );
 }

@@ -4,14 +4,14 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { pointedPart, scene } from '../live/topology/scene.js';
 import { navigate } from '../router.js';
 import { withPartNames } from './model/part-names.js';
-import { guidePath, isAtGuide } from './open-guide.js';
+import { guidePath, isGuideRoute } from './open-guide.js';
 
 /**
  * Applies a guide page's illustration: which parts the topology diagram shows and highlights, and which view
  * opens. Outside the guide's route, the diagram is not filtered.
  */
 export function useStage({ show, highlight, view }: Illustration, page: string): void {
-  const controlsDiagram = isAtGuide.value;
+  const controlsDiagram = isGuideRoute.value;
   useLayoutEffect(() => {
     if (controlsDiagram) scene.value = { show, highlight };
     return () => {
@@ -31,15 +31,15 @@ export function useStage({ show, highlight, view }: Illustration, page: string):
 /** Returns the handlers with which an element highlights a part of the diagram. */
 export function highlightHandlers(part: string | undefined) {
   const point = () => (pointedPart.value = part ?? '');
-  const leave = () => (pointedPart.value = '');
+  const clearHighlight = () => (pointedPart.value = '');
   // A name that was tapped or clicked keeps its diagram box highlighted until the name loses focus.
-  const onMouseLeave = ({ target }: Event) => target === document.activeElement || leave();
-  return { onMouseEnter: point, onFocus: point, onMouseLeave, onBlur: leave };
+  const onMouseLeave = ({ target }: Event) => target === document.activeElement || clearHighlight();
+  return { onMouseEnter: point, onFocus: point, onMouseLeave, onBlur: clearHighlight };
 }
 
 /** Wraps a name so that hovering over it or focusing it highlights `part` in the diagram. */
 export function PartName(props: { readonly part: string | undefined; readonly children: ComponentChildren }) {
-  if (props.part === undefined || !isAtGuide.value) return <>{props.children}</>;
+  if (props.part === undefined || !isGuideRoute.value) return <>{props.children}</>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a button would let the line break before a full stop.
     <span tabIndex={0} class="part-name" {...highlightHandlers(props.part)}>

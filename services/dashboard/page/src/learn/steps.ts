@@ -4,7 +4,7 @@
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
-import { type CommandRun, commandsMax, isEndless } from '../workbench/model/transcript.js';
+import { type CommandRun, commandsMax, runsUntilInterrupted } from '../workbench/model/transcript.js';
 
 /** The terminal and controls of the in-browser cluster that guides can use. */
 interface Tools {
@@ -60,7 +60,7 @@ export const pendingSteps = computed(() => shownSteps.value.filter((step) => sta
 
 function evaluateRun(step: Step, run: CommandRun): StepState {
   // A watch command runs until it is interrupted, so treat it as successful once it has written to stdout.
-  const isWatching = isEndless(run.line) && run.output.some(({ stream }) => stream === 'stdout');
+  const isWatching = runsUntilInterrupted(run.line) && run.output.some(({ stream }) => stream === 'stdout');
   const result = { code: isWatching ? 0 : run.exitCode, output: outputOf(run) };
   if (hasExpectedResult(splitComment(step.text).comment, result)) return 'done';
   return run.exitCode === undefined ? 'running' : 'missed';
@@ -70,15 +70,15 @@ function evaluateRun(step: Step, run: CommandRun): StepState {
  * Makes the tools available to guides until the returned function is called. A typed command counts like a
  * clicked one.
  */
-export function registerTools(offered: Tools): () => void {
-  tools.value = offered;
-  let lastId = offered.transcript.peek().at(-1)?.id ?? -1;
+export function registerTools(newTools: Tools): () => void {
+  tools.value = newTools;
+  let lastRunId = newTools.transcript.peek().at(-1)?.id ?? -1;
   // Drop attempts that a cluster rewind has undone, because new commands will reuse their IDs.
-  attemptKeys.value = attemptKeys.value.filter((attempt) => Number.parseInt(attempt, 10) <= lastId);
-  const unsubscribe = offered.transcript.subscribe((runs) => {
+  attemptKeys.value = attemptKeys.value.filter((attempt) => Number.parseInt(attempt, 10) <= lastRunId);
+  const unsubscribe = newTools.transcript.subscribe((runs) => {
     const run = runs.at(-1);
-    if (run === undefined || run.id <= lastId) return;
-    lastId = run.id;
+    if (run === undefined || run.id <= lastRunId) return;
+    lastRunId = run.id;
     const candidates = [...clickedSteps, ...pendingSteps.value];
     const step = candidates.find(({ text }) => splitComment(text).line === run.line);
     if (step === undefined) return;

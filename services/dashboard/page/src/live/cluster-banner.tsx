@@ -7,13 +7,13 @@ import { socketState, statesAtMs } from './live.js';
 import { memberStates, raftChanges, raftHistory, raftNowMs } from './raft/history.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
-const outdatedMs = 10_000;
+const staleAfterMs = 10_000;
 
 /** A banner above every view that warns when etcd has lost quorum or the dashboard's data is stale. */
 export function ClusterBanner() {
   const ageMs = nowMs.value - (statesAtMs ?? nowMs.value);
   const isClosed = socketState.value === 'closed';
-  if (tab.value === undefined && statesAtMs !== undefined && (isClosed || ageMs > outdatedMs))
+  if (tab.value === undefined && statesAtMs !== undefined && (isClosed || ageMs > staleAfterMs))
     return (
       <Banner
         tone="warn"
@@ -25,7 +25,7 @@ export function ClusterBanner() {
   // Reading the signal redraws the banner whenever an etcd member reports its state.
   void raftChanges.value;
   const members = memberStates.value;
-  const { state, voters, needed, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
+  const { state, voters, quorumSize, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
   const outageDescriptions = members
     .filter(
       (member) => missingVoters.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
@@ -39,10 +39,10 @@ export function ClusterBanner() {
     );
   if (state !== 'lost') return null;
   const reasons =
-    voters - outageDescriptions.length < needed ? outageDescriptions : [...outageDescriptions, 'the running members cannot elect a leader'];
+    voters - outageDescriptions.length < quorumSize ? outageDescriptions : [...outageDescriptions, 'the running members cannot elect a leader'];
   return (
     <Banner tone="bad" title="Quorum lost.">
-      etcd needs {needed} of {voters} members to accept writes: {reasons.join(', ')}.
+      etcd needs {quorumSize} of {voters} members to accept writes: {reasons.join(', ')}.
     </Banner>
   );
 }

@@ -11,7 +11,7 @@ import { onRewind } from '../tab/tab.js';
  * A reported connection counts as current traffic only if it was last seen within this time. Components also
  * report older, buffered connections.
  */
-const liveMs = 4_000;
+const liveWindowMs = 4_000;
 const publishMs = 300;
 
 /** The latest connections to Services, oldest first. The signal updates at most once per `publishMs`. */
@@ -22,7 +22,7 @@ export const newConnections = signal<readonly Connection[]>([]);
 
 let recent = new RecentConnections();
 let rates = new Rates();
-let isPublishing = false;
+let isPublishScheduled = false;
 onRewind(() => {
   [recent, rates] = [new RecentConnections(), new Rates()];
   connections.value = [];
@@ -32,17 +32,17 @@ onRewind(() => {
 export function addConnections(reported: readonly Connection[]): void {
   const nowMs = clusterNowMs();
   for (const connection of reported) recent.add(connection);
-  const live = reported.filter(
-    (connection) => nowMs - lastSeenMs(connection) < liveMs * Math.max(1, clockSpeed.peek()),
+  const liveConnections = reported.filter(
+    (connection) => nowMs - lastSeenMs(connection) < liveWindowMs * Math.max(1, clockSpeed.peek()),
   );
   // Count each new connection, plus those that the proxy did not report individually.
-  for (const connection of live)
+  for (const connection of liveConnections)
     if (!connection.isUpdate) rates.add('', connection.service, 1 + lastHop(connection).skipped, 0, nowMs);
-  newConnections.value = live;
-  if (isPublishing) return;
-  isPublishing = true;
+  newConnections.value = liveConnections;
+  if (isPublishScheduled) return;
+  isPublishScheduled = true;
   setTimeout(() => {
-    isPublishing = false;
+    isPublishScheduled = false;
     connections.value = recent.all();
   }, publishMs);
 }

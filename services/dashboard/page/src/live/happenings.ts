@@ -18,7 +18,7 @@ export function updateActivity(applyChange: (activityLog: ActivityLog) => void):
   activityEntries.value = activityLog.entries;
 }
 
-components.subscribe((states) => updateActivity((activityLog) => activityLog.look(states, clusterNowMs())));
+components.subscribe((states) => updateActivity((activityLog) => activityLog.recordComponents(states, clusterNowMs())));
 onRaft(({ members, atMs }) => updateActivity((activityLog) => activityLog.raft(members, atMs)));
 
 onRewind(() => {

@@ -19,11 +19,11 @@ export function ServiceHealth() {
     emptyServices.value = [...serving.keys()].filter((service) => !serving.get(service));
     updateActivity((activity) => activity.recordServices(serving, clusterNowMs()));
   }, [sliceFeed?.version.value]);
-  const { length } = emptyServices.value;
-  return length === 0 ? null : (
+  const { length: downCount } = emptyServices.value;
+  return downCount === 0 ? null : (
     <a class="health health-bad" href="#/" title={emptyServices.value.join(', ')}>
       <span class="dot" aria-hidden="true" />
-      {length === 1 ? '1 Service' : `${length} Services`} down
+      {downCount === 1 ? '1 Service' : `${downCount} Services`} down
     </a>
   );
 }

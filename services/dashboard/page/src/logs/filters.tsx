@@ -7,7 +7,7 @@ import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
 import { toSearchPattern, kindOfSources, type LogViewState, plainTextOf } from './model/address.js';
-import { momentText } from './times.js';
+import { formatLogTime } from './times.js';
 
 interface Props {
   readonly viewState: LogViewState;
@@ -143,8 +143,8 @@ function ConditionBadges({ viewState: { container, node, traceId, sinceMs, until
     container: container && `Container ${container}`,
     node: node && `Node ${node}`,
     traceId: traceId && `Trace ${traceId.slice(0, 8)}`,
-    sinceMs: sinceMs === undefined ? undefined : `From ${momentText(sinceMs)}`,
-    untilMs: untilMs === undefined ? undefined : `Until ${momentText(untilMs)}`,
+    sinceMs: sinceMs === undefined ? undefined : `From ${formatLogTime(sinceMs)}`,
+    untilMs: untilMs === undefined ? undefined : `Until ${formatLogTime(untilMs)}`,
   };
   return (
     <span class="l-conditions">

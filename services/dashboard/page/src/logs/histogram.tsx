@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { countText, durationText } from '../model/format.js';
 import { type LogHistogram, histogramEndMs, periodOf } from './model/counts.js';
-import { momentText } from './times.js';
+import { formatLogTime } from './times.js';
 
 const height = 100;
 const arrowSteps: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
@@ -24,7 +24,7 @@ export function Histogram(props: {
     cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, anchorBucket ?? cursorBucket), Math.max(cursorBucket, anchorBucket ?? cursorBucket)];
   const period = periodOf(histogram, [firstBucket, lastBucket]);
   const sum = counts.slice(firstBucket, lastBucket + 1).reduce((total, count) => total + count, 0);
-  const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${momentText(period.sinceMs)} to ${momentText(period.untilMs)}`;
+  const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${formatLogTime(period.sinceMs)} to ${formatLogTime(period.untilMs)}`;
   return (
     <figure class="l-histogram">
       <div
@@ -43,7 +43,7 @@ export function Histogram(props: {
         }}
         onPointerMove={(event) => {
           const bucket = bucketOf(event);
-          setMarked((marked) => ({ ...marked, cursorBucket: bucket }));
+          setMarked((selection) => ({ ...selection, cursorBucket: bucket }));
         }}
         onPointerUp={(event) => {
           if (event.button === 0) onSelect(periodOf(histogram, [anchorBucket ?? bucketOf(event), bucketOf(event)]));
@@ -65,13 +65,13 @@ export function Histogram(props: {
         </svg>
       </div>
       <figcaption class="muted number">
-        <span>{momentText(fromMs)}</span>
+        <span>{formatLogTime(fromMs)}</span>
         <span>
           {cursorBucket === undefined
             ? `${countText(sum)} in total, ${durationText(bucketMs)} per bar. Drag to select a time range`
             : summary}
         </span>
-        <span>{momentText(histogramEndMs(histogram))}</span>
+        <span>{formatLogTime(histogramEndMs(histogram))}</span>
       </figcaption>
     </figure>
   );
@@ -82,11 +82,11 @@ export function Histogram(props: {
  * visible.
  */
 function barsPath(counts: readonly number[]): string {
-  const most = Math.max(...counts);
+  const highestCount = Math.max(...counts);
   return counts
     .map((count, index) => {
       if (count === 0) return '';
-      return `M${index + 0.08} ${height}v-${Math.max(4, Math.round((count / most) * (height - 6)))}h0.84V${height}z`;
+      return `M${index + 0.08} ${height}v-${Math.max(4, Math.round((count / highestCount) * (height - 6)))}h0.84V${height}z`;
     })
     .join('');
 }

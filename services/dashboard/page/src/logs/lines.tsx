@@ -12,7 +12,7 @@ import { formatLogLine, type LogRows } from './model/rows.js';
 
 /** The height of `.o-log-line`. */
 const linePixels = 19;
-const overscan = 20;
+const overscanRows = 20;
 /** Longer lines are truncated in the list. The details panel shows the full line. */
 const rowCharactersMax = 1_000;
 const contextMs = 10_000;
@@ -31,21 +31,21 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
   const { height } = useSize(listRef);
   const scrollState = useRef({ firstNumber, top: 0, isAtEnd: true });
   const [top, setTop] = useState(Number.POSITIVE_INFINITY);
-  const [opened, setOpened] = useState<LogLine | undefined>(undefined);
+  const [openLine, setOpened] = useState<LogLine | undefined>(undefined);
   useLayoutEffect(() => {
     const element = listRef.current;
     if (element === null) return;
     const rowsAddedAbove = scrollState.current.firstNumber - firstNumber;
     // After older lines were loaded, scroll so that the newest of them are visible.
     const shift = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
-    const staysAtEnd = scrollState.current.isAtEnd && rowsAddedAbove <= 0 && opened === undefined;
+    const staysAtEnd = scrollState.current.isAtEnd && rowsAddedAbove <= 0 && openLine === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;
     else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shift : scrollState.current.top + shift;
     scrollState.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
     setTop(element.scrollTop);
   }, [rows, height]);
   const visible = Math.ceil(height / linePixels);
-  const firstRendered = Math.max(0, Math.min(Math.floor(top / linePixels), rows.length - visible) - overscan);
+  const firstRendered = Math.max(0, Math.min(Math.floor(top / linePixels), rows.length - visible) - overscanRows);
   return (
     <>
       <div
@@ -64,7 +64,7 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
       >
         <div class="o-log-all" style={{ height: `${rows.length * linePixels}px` }}>
           <div style={{ transform: `translateY(${firstRendered * linePixels}px)` }}>
-            {rows.slice(firstRendered, firstRendered + visible + 2 * overscan).map((row, index) =>
+            {rows.slice(firstRendered, firstRendered + visible + 2 * overscanRows).map((row, index) =>
               'gap' in row ? (
                 <div key={firstNumber + firstRendered + index} class="o-log-line l-gap">
                   <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
@@ -74,7 +74,7 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
                   key={firstNumber + firstRendered + index}
                   line={row.line}
                   viewState={viewState}
-                  isOpen={row.line === opened}
+                  isOpen={row.line === openLine}
                   onOpen={setOpened}
                 />
               ),
@@ -82,7 +82,7 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
           </div>
         </div>
       </div>
-      {opened === undefined ? null : <LineDetails line={opened} onClose={() => setOpened(undefined)} />}
+      {openLine === undefined ? null : <LineDetails line={openLine} onClose={() => setOpened(undefined)} />}
     </>
   );
 }

@@ -55,7 +55,7 @@ export default function LogsView() {
 function Results({ viewState }: { readonly viewState: LogViewState }) {
   const { paused: _, ...filter } = viewState;
   const { log, histogram, error, readOlder } = useLog(filter, isFollowing(viewState));
-  const [isReading, setReading] = useState(false);
+  const [isLoadingOlder, setReading] = useState(false);
   if (log === undefined)
     return error === undefined ? <Spinner subject="the logs" /> : <ErrorNotice error={error} subject="The logs" />;
   const showOlder = async () => {
@@ -80,7 +80,7 @@ function Results({ viewState }: { readonly viewState: LogViewState }) {
           <button
             type="button"
             class="button button-small"
-            disabled={isReading}
+            disabled={isLoadingOlder}
             onClick={() => void showOlder()}
           >
             Older lines

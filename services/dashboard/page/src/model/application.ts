@@ -53,7 +53,7 @@ export interface Application {
 }
 
 /** Up to this number, the pods without a Service share one row. */
-const loosePodsMax = 6;
+const ungroupedPodsMax = 6;
 /** Limits of the diagram. Within a row, pods that are not ready have priority. */
 const drawLimits = { rows: 200, pods: 2_000, podsOfRow: 1_000 };
 
@@ -71,7 +71,7 @@ export function sliceCard({ metadata: { namespace, name, labels }, endpoints }: 
   };
 }
 
-export function ingressCard({ metadata: { namespace, name }, spec, status }: Ingress): IngressCard {
+export function toIngressCard({ metadata: { namespace, name }, spec, status }: Ingress): IngressCard {
   const rule = (match: string, { service }: IngressBackend) => `${match} → ${service?.name ?? 'no Service'}`;
   const rules = (spec?.rules ?? []).flatMap(({ host = '', http }) =>
     (http?.paths ?? []).map(({ path = '/', backend }) => rule(host + path, backend)),
@@ -107,7 +107,7 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
           : endpointsOf(service, application)),
       }),
     );
-  const loose = new Set(application.pods.filter((pod) => shows(show, partsOfPod(pod))));
+  const ungroupedPods = new Set(application.pods.filter((pod) => shows(show, partsOfPod(pod))));
   const rows: { headers: RowHeader[]; pods: PodCell[] }[] = [];
   const rowOfPod = new Map<PodCell, (typeof rows)[number]>();
   for (const header of [...ingresses, ...services].filter(isShown)) {
@@ -116,12 +116,12 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
     if (shared === undefined) rows.push(row);
     row.headers.push(header);
     for (const pod of header.pods ?? []) {
-      if (!loose.delete(pod)) continue;
+      if (!ungroupedPods.delete(pod)) continue;
       row.pods.push(pod);
       rowOfPod.set(pod, row);
     }
   }
-  return [...rows, ...looseRows([...loose])];
+  return [...rows, ...rowsWithoutService([...ungroupedPods])];
 }
 
 /**
@@ -163,7 +163,7 @@ function endpointsOf(
   };
 }
 
-function looseRows(pods: readonly PodCell[]): Row[] {
+function rowsWithoutService(pods: readonly PodCell[]): Row[] {
   const byWorkload = new Map<string, PodCell[]>();
   for (const pod of pods) {
     const key = `${pod.namespace}/${pod.workload}`;
@@ -174,32 +174,32 @@ function looseRows(pods: readonly PodCell[]): Row[] {
   const rows: Row[] = [];
   const remainingPods: PodCell[] = [];
   for (const [key, workloadPods] of byWorkload)
-    if (pods.length <= loosePodsMax || workloadPods.length === 1) remainingPods.push(...workloadPods);
+    if (pods.length <= ungroupedPodsMax || workloadPods.length === 1) remainingPods.push(...workloadPods);
     else rows.push({ headers: [{ kind: 'workload', key, pods: workloadPods }], pods: workloadPods });
   return remainingPods.length === 0 ? rows : [...rows, { headers: [], pods: remainingPods }];
 }
 
 /**
- * Returns the rows with a name that contains `filter`, truncated to `drawLimits`. `isCut` reports whether
+ * Returns the rows with a name that contains `filter`, truncated to `drawLimits`. `isTruncated` reports whether
  * anything was dropped.
  */
-export function filterAndLimitRows(allRows: readonly Row[], filter: string): { rows: Row[]; isCut: boolean } {
-  const matches = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
-  const isReady = ({ tone }: PodCell) => Number(tone === 'ready');
+export function filterAndLimitRows(allRows: readonly Row[], filter: string): { rows: Row[]; isTruncated: boolean } {
+  const matchesFilter = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
+  const readinessRank = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
-  let [room, isCut] = [drawLimits.pods, false];
+  let [room, isTruncated] = [drawLimits.pods, false];
   for (const { headers, pods: rowPods } of allRows) {
-    const pods = headers.some(matches) ? rowPods : rowPods.filter(matches);
-    if (pods.length === 0 && !headers.some(matches)) continue;
-    if (rows.length === drawLimits.rows || room === 0) return { rows, isCut: true };
+    const pods = headers.some(matchesFilter) ? rowPods : rowPods.filter(matchesFilter);
+    if (pods.length === 0 && !headers.some(matchesFilter)) continue;
+    if (rows.length === drawLimits.rows || room === 0) return { rows, isTruncated: true };
     const podCount = Math.min(pods.length, room, drawLimits.podsOfRow);
-    const isWhole = podCount === pods.length;
+    const fitsEntirely = podCount === pods.length;
     rows.push({
       headers,
-      pods: isWhole ? pods : pods.toSorted((a, b) => isReady(a) - isReady(b)).slice(0, podCount),
+      pods: fitsEntirely ? pods : pods.toSorted((a, b) => readinessRank(a) - readinessRank(b)).slice(0, podCount),
     });
-    isCut ||= !isWhole;
+    isTruncated ||= !fitsEntirely;
     room -= podCount;
   }
-  return { rows, isCut };
+  return { rows, isTruncated };
 }

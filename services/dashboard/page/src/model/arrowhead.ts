@@ -1,6 +1,6 @@
 import type { Route } from './routes.js';
 
-const length = 8;
+const arrowheadLength = 8;
 const halfWidth = 4.5;
 
 /** Returns the SVG path of an arrowhead at the end of a line, or '' if the line has no direction. */
@@ -14,5 +14,5 @@ export function arrowheadOf(line: Route): string {
     const y = tip.y - backOffset * Math.sin(angle) + sideOffset * Math.cos(angle);
     return `${x.toFixed(1)} ${y.toFixed(1)}`;
   };
-  return `M${formatCorner(0, 0)}L${formatCorner(length, halfWidth)}L${formatCorner(length, -halfWidth)}Z`;
+  return `M${formatCorner(0, 0)}L${formatCorner(arrowheadLength, halfWidth)}L${formatCorner(arrowheadLength, -halfWidth)}Z`;
 }

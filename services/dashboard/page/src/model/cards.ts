@@ -13,7 +13,7 @@ export interface ComponentReport {
 }
 
 /** The latest Raft status of an etcd member, which is more recent than the member's `ComponentReport`. */
-export interface MemberMoment {
+export interface MemberSnapshot {
   readonly name: string;
   readonly status: { readonly role: string; readonly term: number; readonly leader: string } | undefined;
 }
@@ -23,77 +23,77 @@ export interface Card {
   readonly title: string;
   /** The status line below the title. */
   readonly statusText: string;
-  readonly look: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
+  readonly variant: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
   /** The component is the etcd leader, or the active instance of its kind. */
-  readonly leads: boolean;
+  readonly isLeader: boolean;
   readonly restarts: number;
 }
 
-type CardStatus = Pick<Card, 'statusText' | 'look'> & { readonly leads?: boolean };
+type CardStatus = Pick<Card, 'statusText' | 'variant'> & { readonly isLeader?: boolean };
 
 /**
  * The card status for each state in which a component does not respond, as reported by the dashboard or the
  * supervisor.
  */
 const unavailableStates: Readonly<Record<string, CardStatus>> = {
-  silent: { look: 'silent', statusText: 'no response' },
-  unresponsive: { look: 'silent', statusText: 'no response' },
-  paused: { look: 'silent', statusText: 'paused' },
-  down: { look: 'down', statusText: 'down' },
-  stopped: { look: 'down', statusText: 'stopped' },
-  exited: { look: 'down', statusText: 'exited' },
-  crashed: { look: 'down', statusText: 'crashed' },
+  silent: { variant: 'silent', statusText: 'no response' },
+  unresponsive: { variant: 'silent', statusText: 'no response' },
+  paused: { variant: 'silent', statusText: 'paused' },
+  down: { variant: 'down', statusText: 'down' },
+  stopped: { variant: 'down', statusText: 'stopped' },
+  exited: { variant: 'down', statusText: 'exited' },
+  crashed: { variant: 'down', statusText: 'crashed' },
 };
 
 /** `state` is undefined for the clients, and in a recording before a component's first status. */
 export function buildCard(
   name: string,
   report: ComponentReport | undefined,
-  members: readonly MemberMoment[],
+  members: readonly MemberSnapshot[],
 ): Card {
   if (name === clientName)
-    return { title: 'clients', statusText: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
-  const { statusText, look, leads = false } = cardStatusOf(name, report, members);
+    return { title: 'clients', statusText: 'kubectl and others', variant: 'client', isLeader: false, restarts: 0 };
+  const { statusText, variant, isLeader = false } = cardStatusOf(name, report, members);
   // A kubelet is named after its node. The box around the card already shows that name.
   const title = parseInstanceName(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
-  return { title, statusText, look, leads, restarts: report?.restarts ?? 0 };
+  return { title, statusText, variant, isLeader, restarts: report?.restarts ?? 0 };
 }
 
 function cardStatusOf(
   name: string,
   report: ComponentReport | undefined,
-  members: readonly MemberMoment[],
+  members: readonly MemberSnapshot[],
 ): CardStatus {
-  if (report === undefined) return { look: 'starting', statusText: 'no status yet' };
+  if (report === undefined) return { variant: 'starting', statusText: 'no status yet' };
   const unavailableStatus = unavailableStates[report.state];
   if (unavailableStatus !== undefined) return unavailableStatus;
   // A component has a role once it has started.
-  if (report.role === '' && !report.ready) return { look: 'starting', statusText: 'starting' };
+  if (report.role === '' && !report.ready) return { variant: 'starting', statusText: 'starting' };
   const description = parseInstanceName(name)?.description;
   if (description?.page.zone === 'store') return memberCardStatus(report, members);
-  if (!report.ready) return { look: 'unready', statusText: 'not ready' };
+  if (!report.ready) return { variant: 'unready', statusText: 'not ready' };
   const task = description?.page.task ?? report.role;
-  if (description?.usesLeaderElection !== true) return { look: 'running', statusText: task };
-  const leads = report.role === 'active';
+  if (description?.usesLeaderElection !== true) return { variant: 'running', statusText: task };
+  const isLeader = report.role === 'active';
   if (report.program !== undefined)
-    return { look: 'running', statusText: `${report.role} · ${report.program}`, leads };
-  return { look: 'running', statusText: leads ? `active · ${task}` : report.role, leads };
+    return { variant: 'running', statusText: `${report.role} · ${report.program}`, isLeader };
+  return { variant: 'running', statusText: isLeader ? `active · ${task}` : report.role, isLeader };
 }
 
-function memberCardStatus(report: ComponentReport, members: readonly MemberMoment[]): CardStatus {
+function memberCardStatus(report: ComponentReport, members: readonly MemberSnapshot[]): CardStatus {
   const memberStatus = members.find(({ name }) => name === report.name)?.status;
   const role = memberStatus?.role ?? report.role;
-  const otherLeads = members.some(
+  const hasOtherLeader = members.some(
     ({ name, status }) =>
       name !== report.name && status?.role === 'leader' && status.term >= (memberStatus?.term ?? 0),
   );
   // A deposed leader may not have learned of the newer term yet.
-  if (role === 'leader' && otherLeads) return { look: 'unready', statusText: 'replaced' };
-  if (role === 'learner') return { look: 'learner', statusText: 'learner · no vote' };
+  if (role === 'leader' && hasOtherLeader) return { variant: 'unready', statusText: 'replaced' };
+  if (role === 'learner') return { variant: 'learner', statusText: 'learner · no vote' };
   if (role === 'leader' || (memberStatus === undefined ? report.ready : memberStatus.leader !== '')) {
     const statusText = memberStatus === undefined ? role : `${role} · term ${memberStatus.term}`;
-    return { look: 'running', statusText, leads: role === 'leader' };
+    return { variant: 'running', statusText, isLeader: role === 'leader' };
   }
-  if (role === 'follower') return { look: 'unready', statusText: 'no leader' };
-  return { look: 'unready', statusText: otherLeads ? 'cut off' : roleText(role) };
+  if (role === 'follower') return { variant: 'unready', statusText: 'no leader' };
+  return { variant: 'unready', statusText: hasOtherLeader ? 'cut off' : roleText(role) };
 }

@@ -24,7 +24,7 @@ export interface ConnectionRoute {
   readonly arrowheads: string;
   readonly isFailed: boolean;
   /** The centre of the failure marker. */
-  readonly mark: Point;
+  readonly failureMark: Point;
 }
 
 const markRadius = 11;
@@ -58,7 +58,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     const arrowheads = legs.map(arrowheadOf).join('');
     const lastStop = visibleStops.at(-1);
     if (lastStop && corners.length > 1)
-      routes.push({ route: rounded(corners), arrowheads, isFailed, mark: markOf(lastStop) });
+      routes.push({ route: rounded(corners), arrowheads, isFailed, failureMark: placeFailureMark(lastStop) });
   };
   for (const hop of hops) {
     const hopStop =
@@ -66,13 +66,13 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     stops.push(hopStop);
     if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
     for (const attempt of hop.attempts) {
-      const isLast = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
-      const isFailed = attempt.result !== 'connected' || (isLast && isBroken);
+      const isLastAttempt = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
+      const isFailed = attempt.result !== 'connected' || (isLastAttempt && isBroken);
       const end = findBackendStop(chart, hop, attempt);
       // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
       // gets no line.
       if (isFailed) addRoute(end ?? (stops.includes(head) ? undefined : head), true);
-      else if (isLast && (end !== undefined || (head && attempt.node === undefined))) addRoute(end ?? head, false);
+      else if (isLastAttempt && (end !== undefined || (head && attempt.node === undefined))) addRoute(end ?? head, false);
     }
     if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(stops.includes(head) ? undefined : head, true);
   }
@@ -80,7 +80,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
 }
 
 /** Places the failure marker next to its card, where it covers no text and no card covers it. */
-function markOf(stop: Stop): Point {
+function placeFailureMark(stop: Stop): Point {
   const { x, y, width, height } = stop.box;
   if (stop.kind === 'proxy') return { x: railOf(stop.machine), y: y + height + markRadius };
   return stop.kind === 'pod' ? { x: x - 4, y: y + 2 } : { x: x + width + markRadius, y: y + height / 2 };
@@ -110,8 +110,8 @@ function findBackendStop(chart: Chart, { role, service }: Hop, { name }: Attempt
 
 const middleOf = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 });
 const railOf = (machine: Machine) => machine.x + railWidth / 2 + 1;
-const laneAbove = (pod: Box) => pod.y - roomAbove(pod) + laneHeight / 2;
-const laneOver = (machine: Machine) => machine.y - gap / 2;
+const laneAbovePod = (pod: Box) => pod.y - roomAbove(pod) + laneHeight / 2;
+const laneAboveMachine = (machine: Machine) => machine.y - gap / 2;
 
 /**
  * Reroutes each horizontal line that would cross one of the machines, so that it passes above the machine.
@@ -130,8 +130,8 @@ function detourAround(machines: readonly Machine[], corners: readonly Point[]): 
     const right = lastCrossed.x + lastCrossed.width + gap / 2;
     const detour = [
       { x: left, y: to.y },
-      { x: left, y: laneOver(firstCrossed) },
-      { x: right, y: laneOver(firstCrossed) },
+      { x: left, y: laneAboveMachine(firstCrossed) },
+      { x: right, y: laneAboveMachine(firstCrossed) },
       { x: right, y: to.y },
     ];
     return [...(from.x < to.x ? detour : detour.reverse()), to];
@@ -151,11 +151,11 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
     return [start, { x, y: start.y }, { x, y: end.y }, { x: to.box.x, y: end.y }];
   }
   const gutterX = (chart.layout.bands[0]?.x ?? 0) + headerWidth + 7;
-  const out = exitCorners(from, gutterX);
-  const { x, y } = out.at(-1) ?? start;
-  const inwards = entryCorners(to, { x, y }, { from, gutterX });
-  const [entry = end] = inwards;
-  return [...out, { x, y: entry.y }, ...inwards];
+  const exitPath = exitCorners(from, gutterX);
+  const { x, y } = exitPath.at(-1) ?? start;
+  const entryPath = entryCorners(to, { x, y }, { from, gutterX });
+  const [entry = end] = entryPath;
+  return [...exitPath, { x, y: entry.y }, ...entryPath];
 }
 
 /** Returns the corners from a stop to the vertical line on which the connection continues. */
@@ -192,7 +192,7 @@ function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop
       return [middle];
     case 'proxy':
       if (isAdjacent(stop.machine)) return [side];
-      return [...turn(stop.machine.x - gap / 2, laneOver(stop.machine), middle.y), side];
+      return [...turn(stop.machine.x - gap / 2, laneAboveMachine(stop.machine), middle.y), side];
     case 'head': {
       const y = from.kind === 'pod' ? middle.y + 8 : middle.y;
       return [...turn(gutterX + 4, stop.box.band.y + laneHeight / 2, y), { x: box.x + box.width, y }];
@@ -201,10 +201,10 @@ function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop
       const { band, machine } = stop.box;
       if (isAdjacent(machine) && box.x === machine.x + railWidth) return [side];
       const laneY = band.y + laneHeight / 2;
-      const isDirect = isAdjacent(machine) || laneY === laneAbove(box);
+      const isDirect = isAdjacent(machine) || laneY === laneAbovePod(box);
       return [
-        ...(isDirect ? [] : turn(railOf(machine) + 6, laneY, laneAbove(box))),
-        ...turn(middle.x, laneAbove(box), box.y),
+        ...(isDirect ? [] : turn(railOf(machine) + 6, laneY, laneAbovePod(box))),
+        ...turn(middle.x, laneAbovePod(box), box.y),
       ];
     }
   }

@@ -38,8 +38,8 @@ export function electionLayout(memberCount: number, frame: Size): ElectionLayout
     const isEven = memberCount % 2 === 0;
     const side = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / memberCount);
     const row = Math.min(index, memberCount - index - (isEven ? 1 : 0));
-    const narrowest = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * fontSize) / spread.x);
-    const column = Math.sign(side) * Math.max(narrowest, Math.abs(side));
+    const offsetMin = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * fontSize) / spread.x);
+    const column = Math.sign(side) * Math.max(offsetMin, Math.abs(side));
     const y = rowCount === 1 ? 0 : row / (rowCount - 1) - 0.5;
     return {
       x: (frame.width + column * spread.x - size.width) / 2,
@@ -54,10 +54,10 @@ export function electionLayout(memberCount: number, frame: Size): ElectionLayout
 export function lineBetween(from: Box, to: Box): readonly [Point, Point] {
   const dx = to.x - from.x;
   const dy = to.y - from.y;
-  const inside = Math.min(from.width / Math.abs(dx), from.height / Math.abs(dy)) / 2;
+  const insideFraction = Math.min(from.width / Math.abs(dx), from.height / Math.abs(dy)) / 2;
   const pointAt = (share: number) => ({
     x: from.x + from.width / 2 + share * dx,
     y: from.y + from.height / 2 + share * dy,
   });
-  return [pointAt(inside), pointAt(1 - inside)];
+  return [pointAt(insideFraction), pointAt(1 - insideFraction)];
 }

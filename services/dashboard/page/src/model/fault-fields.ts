@@ -5,7 +5,7 @@ const durationField: FaultField = {
   label: 'Heals after',
   type: 'number',
   hint: 's',
-  initial: '',
+  initialValue: '',
   toFaultFields: (typed) => ({ durationMs: Number(typed) * 1_000 }),
 };
 

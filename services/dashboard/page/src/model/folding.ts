@@ -13,8 +13,8 @@ export function collapseRepeats(entries: readonly ActivityEntry[]): ActivityEntr
   const collapsedEntries = new Map<string, ActivityEntry>();
   for (const entry of entries) {
     const key = `${entry.name} ${entry.text}`;
-    const later = collapsedEntries.get(key);
-    collapsedEntries.set(key, later ? { ...later, count: (later.count ?? 1) + (entry.count ?? 1) } : entry);
+    const laterEntry = collapsedEntries.get(key);
+    collapsedEntries.set(key, laterEntry ? { ...laterEntry, count: (laterEntry.count ?? 1) + (entry.count ?? 1) } : entry);
   }
   return [...collapsedEntries.values()];
 }

@@ -59,7 +59,7 @@ export class ActivityLog {
   readonly #emptiedAtMs = new Map<string, number>();
   /** The uids of the pods that have been seen failing. */
   #failedPods: ReadonlySet<string> = new Set();
-  readonly #overload = new OverloadDetector();
+  readonly #overloadDetector = new OverloadDetector();
   #entries: readonly ActivityEntry[] = [];
 
   /** Latest first. Returns the same array until something changes. */
@@ -72,7 +72,7 @@ export class ActivityLog {
   }
 
   /** Compares the states of all components with the previous ones. */
-  look(snapshots: readonly ComponentSnapshot[], atMs: number): void {
+  recordComponents(snapshots: readonly ComponentSnapshot[], atMs: number): void {
     if (this.#snapshots.size > 0) this.#recordMembership(snapshots, atMs);
     for (const snapshot of snapshots) this.#recordStateChange(this.#snapshots.get(snapshot.name), snapshot);
     this.#snapshots = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]));
@@ -130,12 +130,12 @@ export class ActivityLog {
    */
   recordPods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
     const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
-    const owners = new Set(
+    const reportedOwners = new Set(
       failedPods.filter(({ uid }) => this.#failedPods.has(uid)).map(({ owner, uid }) => owner || uid),
     );
     for (const { uid, owner, key, status } of failedPods) {
-      if (owners.has(owner || uid)) continue;
-      owners.add(owner || uid);
+      if (reportedOwners.has(owner || uid)) continue;
+      reportedOwners.add(owner || uid);
       this.add({
         atMs,
         name: `Pod ${key}`,
@@ -247,7 +247,7 @@ export class ActivityLog {
       };
       this.add(end);
       if (before?.state === 'silent' && before.restarts === after.restarts)
-        this.#setEntries(this.#overload.merge({ start: outage, end }, this.#entries));
+        this.#setEntries(this.#overloadDetector.merge({ start: outage, end }, this.#entries));
     } else if (before !== undefined && after.restarts > before.restarts) {
       // The dashboard was not connected while the component was down.
       this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });
@@ -282,7 +282,7 @@ function verbOf({ type, verb, subresource, isRollout, kind }: Change): string {
 }
 
 /** Returns an incident that was open at the time of the event, preferably one about the same component. */
-export function incidentOf(
+export function findRelatedIncident(
   { atMs, name }: ActivityEntry,
   incidents: readonly IncidentSummary[],
 ): IncidentSummary | undefined {
@@ -297,10 +297,10 @@ export function incidentOf(
         subjects.includes(`service/${service}`) ||
         effect?.services.some((candidate) => candidate.service === service),
     );
-  const isAbout = ({ subjects }: IncidentSummary) => subjects.includes(`component/${name}`);
-  const isOfComponents = ({ subjects }: IncidentSummary) =>
+  const isAboutComponent = ({ subjects }: IncidentSummary) => subjects.includes(`component/${name}`);
+  const isAboutInfrastructure = ({ subjects }: IncidentSummary) =>
     subjects.some((text) => /^(component|fault|node|lease)\//.test(text));
   const kind = `component/${name.replace(/\d+$/, '')}`;
-  const isOfKind = ({ subjects }: IncidentSummary) => subjects.some((text) => text.startsWith(kind));
-  return started.findLast(isAbout) ?? started.findLast(isOfKind) ?? started.findLast(isOfComponents);
+  const isAboutSameKind = ({ subjects }: IncidentSummary) => subjects.some((text) => text.startsWith(kind));
+  return started.findLast(isAboutComponent) ?? started.findLast(isAboutSameKind) ?? started.findLast(isAboutInfrastructure);
 }

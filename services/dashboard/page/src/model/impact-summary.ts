@@ -6,7 +6,7 @@ const servicesMax = 3;
  * Summarizes an incident's impact for the incident list, such as "Affected: API writes, Service web".
  * Undefined if no outage was measured.
  */
-export function impactSummary({
+export function summarizeImpact({
   noWrites,
   services,
 }: Pick<Effect, 'noWrites' | 'services'>): string | undefined {

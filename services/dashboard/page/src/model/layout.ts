@@ -5,7 +5,7 @@ import {
   isGuest,
   type MachineContents,
   type MachineLayout,
-  machineLayout,
+  layOutMachines,
   machinesWidth,
   noMachine,
   type RowShape,
@@ -49,7 +49,7 @@ export interface Contents {
 export const clientName = 'client';
 export const otherNodes = 'other nodes';
 /** The space between the two columns of a narrow layout. */
-export const middleRoom = 82;
+export const columnGap = 82;
 
 const balancerName = 'load-balancer-0';
 const pitch = cardHeight + 5;
@@ -60,14 +60,14 @@ const memberWidth = { min: 116, max: 140 };
 const apiWidth = 132;
 /** The width of apiservers that are arranged in two rows. */
 const apiWidthMin = 116;
-const inOneRowMax = 4;
+const cardsPerRowMax = 4;
 const busLaneHeight = 4;
 const busHeightMax = 52;
 const scaleMax = { withComponents: 1.5, onlyPods: 2 };
 /** To fit more than `count` rows, the diagram shrinks only to this scale, and then scrolls. */
 const firstRows = { count: 3, scaleMin: 0.8 };
 /** Pods are drawn large if the diagram retains at least this fraction of its scale. */
-const largeShareMin = 0.9;
+const largeScaleRatioMin = 0.9;
 /** The diagram does not shrink further to fit a short frame. It scrolls instead. */
 const scaleMin = 0.62;
 const compactLimits = { widthMax: 600, scaleMin: 0.35 };
@@ -89,7 +89,7 @@ const sideColumns: readonly (readonly (readonly [Appearance['zone'], string])[])
 
 /** The visible components, grouped by their zone in the diagram. */
 interface Parts extends MachineContents {
-  readonly inZone: (zone: Appearance['zone']) => readonly string[];
+  readonly namesInZone: (zone: Appearance['zone']) => readonly string[];
   readonly sideCards: number;
   readonly hasControlPlane: boolean;
 }
@@ -114,8 +114,8 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
   const plain = fitToFrame(parts, frame, minScale);
   // If the rows have to be scrolled anyway, shrinking gains nothing.
   if (!plain.fits) return fitToFrame(parts, frame, Math.min(firstRowsFit.scale, 1));
-  const large = fitToFrame({ ...parts, hasLargePods: true }, frame, minScale);
-  return large.fits && large.scale >= Math.min(1, largeShareMin * plain.scale) ? large : plain;
+  const largePodsFit = fitToFrame({ ...parts, hasLargePods: true }, frame, minScale);
+  return largePodsFit.fits && largePodsFit.scale >= Math.min(1, largeScaleRatioMin * plain.scale) ? largePodsFit : plain;
 }
 
 /**
@@ -123,10 +123,10 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
  * components keep their places when a panel opens.
  */
 function fitToFrame(parts: Parts, frame: Size, minScale: number) {
-  const shrunk = (largest: number) => {
-    for (let scale = largest; ; scale = Math.max(minScale, scale - scaleStep)) {
+  const shrunk = (startScale: number) => {
+    for (let scale = startScale; ; scale = Math.max(minScale, scale - scaleStep)) {
       const room = { width: frame.width / scale, height: frame.height / scale };
-      const layout = layoutOf(parts, room);
+      const layout = computeLayout(parts, room);
       const fits = layout.height <= room.height + 0.5;
       if (fits || scale <= minScale) return { layout, scale, fits };
     }
@@ -135,12 +135,12 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
     parts.hasControlPlane || !parts.cardsByMachine.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
   // On a phone the machines are stacked, because side by side their text would be too small to read.
   const sideBySide = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
-  const inOneTier = frame.width / machinesWidth(parts, 3);
+  const singleTierScale = frame.width / machinesWidth(parts, 3);
   const bestFit = shrunk(
     Math.min(
       maxScale,
       frame.width / widthMin(parts, sideBySide),
-      parts.isCompact || (sideBySide > 1 && inOneTier >= scaleMin) ? inOneTier : maxScale,
+      parts.isCompact || (sideBySide > 1 && singleTierScale >= scaleMin) ? singleTierScale : maxScale,
     ),
   );
   const wideScale = frame.width / (wideWidthMin(parts) + 1);
@@ -149,30 +149,30 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
 }
 
 /** Machines fill the available space. The layout is taller than `room` if the contents do not fit. */
-function layoutOf(parts: Parts, room: Size): Layout {
+function computeLayout(parts: Parts, room: Size): Layout {
   const { width } = room;
   const isWide = parts.sideCards === 0 || width >= wideWidthMin(parts);
   const centreWidth = width - 2 * (isWide && parts.sideCards > 0 ? margin + sideWidth + railRoom : margin);
-  const store = placeEtcdMembers(parts.inZone('store'), width / 2, centreWidth);
+  const store = placeEtcdMembers(parts.namesInZone('store'), width / 2, centreWidth);
   const storeBottom = store.length === 0 ? -margin : bottomOf(store);
   const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
-  const lanes = parts.sideCards + (isWide ? 0 : [...parts.cardsByMachine.values()].flat().length);
-  const busHeight = Math.min(busHeightMax, lanes * busLaneHeight);
+  const laneCount = parts.sideCards + (isWide ? 0 : [...parts.cardsByMachine.values()].flat().length);
+  const busHeight = Math.min(busHeightMax, laneCount * busLaneHeight);
   const lowestApiY = bottomOf(sideLayout.places) - cardHeight - margin - busHeight;
   const apiY = Math.max(storeBottom + 40, isWide ? Math.min(storeBottom + 96, lowestApiY) : 0);
-  const apiserverCards = placeApiservers(parts.inZone('api'), { middle: width / 2, y: apiY }, centreWidth);
+  const apiserverCards = placeApiservers(parts.namesInZone('api'), { middle: width / 2, y: apiY }, centreWidth);
   const bus = { y: bottomOf([...store, ...apiserverCards]) + margin, height: busHeight };
   const sides = isWide ? sideLayout : placeSideColumns(parts, width, bus.y + bus.height, isWide);
   const top = parts.hasControlPlane
     ? Math.max(bus.y + bus.height, bottomOf(sides.places))
     : margin - channelHeight;
-  const lower = machineLayout(parts, top, room);
-  const places = [...store, ...apiserverCards, ...sides.places, ...lower.places];
+  const machinesLayout = layOutMachines(parts, top, room);
+  const places = [...store, ...apiserverCards, ...sides.places, ...machinesLayout.places];
   const storeCaption = { text: 'etcd', x: store[0]?.x ?? 0, y: margin - 4 };
   return {
-    ...lower,
+    ...machinesLayout,
     width,
-    height: Math.max(top, bottomOf(lower.machines)) + margin,
+    height: Math.max(top, bottomOf(machinesLayout.machines)) + margin,
     places: new Map(places.map((place) => [place.name, place])),
     captions: [...(store.length > 0 ? [storeCaption] : []), ...sides.captions],
     bus,
@@ -196,8 +196,8 @@ function partsOf({
   const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
-    const ordered = names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)));
-    const machineByComponent = new Map(ordered.map((name) => [name, machineNameOf(name, names)]));
+    const sortedNames = names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)));
+    const machineByComponent = new Map(sortedNames.map((name) => [name, machineNameOf(name, names)]));
     for (const machine of new Set([
       ...machineByComponent.values(),
       ...foreignNodes,
@@ -225,7 +225,7 @@ function partsOf({
     hasExternalClients,
     balancer,
     hasLargePods: false,
-    inZone: (zone) => upperNames.filter((_name, index) => zones[index] === zone),
+    namesInZone: (zone) => upperNames.filter((_name, index) => zones[index] === zone),
     sideCards: zones.filter((zone) => zone !== 'store' && zone !== 'api').length,
     hasControlPlane: upperNames.length > 0,
   };
@@ -247,17 +247,17 @@ function machineNameOf(name: string, names: readonly string[]): string | undefin
 }
 
 /**
- * Returns the width of a row in card slots. More than `inOneRowMax` cards are staggered in two rows, so each
+ * Returns the width of a row in card slots. More than `cardsPerRowMax` cards are staggered in two rows, so each
  * takes half a slot.
  */
 function stepsOf(cards: number): number {
-  return cards > inOneRowMax ? (cards + 1) / 2 : cards;
+  return cards > cardsPerRowMax ? (cards + 1) / 2 : cards;
 }
 
-function centreWidthMin({ inZone }: Parts): number {
-  const store = stepsOf(inZone('store').length) * (memberWidth.min + gap);
-  const apiserverCount = inZone('api').length;
-  return Math.max(store, stepsOf(apiserverCount) * ((apiserverCount > inOneRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
+function centreWidthMin({ namesInZone }: Parts): number {
+  const store = stepsOf(namesInZone('store').length) * (memberWidth.min + gap);
+  const apiserverCount = namesInZone('api').length;
+  return Math.max(store, stepsOf(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
 }
 
 function wideWidthMin(parts: Parts): number {
@@ -265,7 +265,7 @@ function wideWidthMin(parts: Parts): number {
 }
 
 function widthMin(parts: Parts, machines: number): number {
-  const columnsWidth = parts.sideCards === 0 ? 0 : 2 * sideWidth + middleRoom;
+  const columnsWidth = parts.sideCards === 0 ? 0 : 2 * sideWidth + columnGap;
   return Math.max(machinesWidth(parts, machines), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
 }
 
@@ -284,12 +284,12 @@ function rowOf(
 function placeEtcdMembers(members: readonly string[], middle: number, room: number): Placed[] {
   const step = Math.min(220, (room + gap) / Math.max(1, stepsOf(members.length)));
   const y = margin + captionHeight + 12;
-  if (members.length <= inOneRowMax) {
+  if (members.length <= cardsPerRowMax) {
     const width = Math.max(memberWidth.min, Math.min(memberWidth.max, step - 40));
     return rowOf(members, 'store', { middle, y, width, step });
   }
   const row = rowOf(members, 'store', { middle, y: y - 14, width: memberWidth.min, step: step / 2 });
-  return inTwoRows(row, 24);
+  return staggerInTwoRows(row, 24);
 }
 
 function placeApiservers(
@@ -298,25 +298,25 @@ function placeApiservers(
   room: number,
 ): Placed[] {
   const step = Math.min(apiWidth + 64, (room + gap) / Math.max(1, stepsOf(names.length)));
-  if (names.length <= inOneRowMax) return rowOf(names, 'api', { ...position, width: apiWidth, step });
-  return inTwoRows(rowOf(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
+  if (names.length <= cardsPerRowMax) return rowOf(names, 'api', { ...position, width: apiWidth, step });
+  return staggerInTwoRows(rowOf(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
 }
 
-function inTwoRows(row: readonly Placed[], distance: number): Placed[] {
+function staggerInTwoRows(row: readonly Placed[], distance: number): Placed[] {
   return row.map((place, index) => (index % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
 }
 
-function placeSideColumns({ inZone }: Parts, width: number, top: number, isWide: boolean) {
+function placeSideColumns({ namesInZone }: Parts, width: number, top: number, isWide: boolean) {
   const places: Placed[] = [];
   const captions: Caption[] = [];
-  const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - middleRoom) / 2 - margin);
-  const inset = isWide ? margin : (width - middleRoom) / 2 - cardWidth;
+  const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - columnGap) / 2 - margin);
+  const inset = isWide ? margin : (width - columnGap) / 2 - cardWidth;
   sideColumns.forEach((groups, column) => {
     const x = column === 0 ? inset : width - inset - cardWidth;
     const railX = column === 0 ? x + cardWidth + railRoom / 2 : x - railRoom / 2;
     let y = top;
     for (const [zone, text] of groups) {
-      const cards = inZone(zone);
+      const cards = namesInZone(zone);
       if (cards.length === 0) continue;
       captions.push({ text, x, y });
       y += captionHeight;

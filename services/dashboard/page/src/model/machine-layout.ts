@@ -112,13 +112,13 @@ export function machinesWidth(contents: MachineContents, machinesMax: number): n
 }
 
 /** Lays out the machines in the space below `top`. */
-export function machineLayout(contents: MachineContents, top: number, room: Size): MachineLayout {
+export function layOutMachines(contents: MachineContents, top: number, room: Size): MachineLayout {
   const { cardsByMachine, rows, hasExternalClients, balancer } = contents;
   const { left, width, perTier } = layOutColumns(contents, room.width);
   const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
   const tiers = Math.ceil(allMachines.length / perTier);
-  const isBare = cardsByMachine.has(noMachine);
-  const spare = rows === undefined || isBare ? 0 : (room.height - margin - top) / tiers - channelHeight;
+  const areNodesHidden = cardsByMachine.has(noMachine);
+  const spare = rows === undefined || areNodesHidden ? 0 : (room.height - margin - top) / tiers - channelHeight;
   const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasExternalClients
     ? { ...entranceBox, y: entranceBox.y + (balancer ? cardHeight + gap : 0) }
@@ -131,10 +131,10 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     const tierNodes = allMachines.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
-    const belowClientsY = visitors === undefined ? 0 : bottomOf([visitors]) + (isBare ? 24 : 6);
-    const bandsY = Math.max(isBare ? y : y + cardsHeight + titleHeight, belowClientsY);
+    const belowClientsY = visitors === undefined ? 0 : bottomOf([visitors]) + (areNodesHidden ? 24 : 6);
+    const bandsY = Math.max(areNodesHidden ? y : y + cardsHeight + titleHeight, belowClientsY);
     const shapes = layOutBands(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
-    const bandBottoms = shapes.map((shape) => shape.y + shape.height + (isBare ? 0 : padding));
+    const bandBottoms = shapes.map((shape) => shape.y + shape.height + (areNodesHidden ? 0 : padding));
     const height =
       Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
@@ -159,12 +159,12 @@ function layOutColumns(contents: MachineContents, roomWidth: number) {
   const perTier = Math.ceil(count / Math.ceil(count / machinesThatFit(left)));
   const width = widthFrom(left) / perTier - gap;
   if (!contents.cardsByMachine.has(noMachine)) return { left, width, perTier };
-  const lengths = (contents.rows ?? []).map((row) => {
+  const rowWidths = (contents.rows ?? []).map((row) => {
     const pods = row.counts[noMachine] ?? 0;
     const { pod } = podStyleOf(row, { pods, width, isLarge: contents.hasLargePods });
     return Math.min(pods, perLine(pod, width)) * podSpacingOf(pod).width + 2 * railWidth - 6;
   });
-  const used = Math.min(width, Math.max(machineWidthMin, ...lengths));
+  const used = Math.min(width, Math.max(machineWidthMin, ...rowWidths));
   return { left: left + (width - used) / 2, width: used, perTier };
 }
 
@@ -194,15 +194,15 @@ function podStyleOf(
   { heads, containers }: RowShape,
   cell: { pods: number; width: number; isLarge: boolean },
 ) {
-  const large: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
+  const largeVariants: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
   const fits = (tried: PodLook) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width);
   const share = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
   const stretched = stretchedStyles.find(({ widthMin }) => share >= widthMin);
-  if (stretched !== undefined && !large.some(fits)) {
+  if (stretched !== undefined && !largeVariants.some(fits)) {
     const { look, widthMax } = stretched;
     return { look, pod: { ...podSizes[look], width: Math.min(share, widthMax) } };
   }
-  const styles: PodLook[] = [...large, heads === 0 ? 'wide' : 'named'];
+  const styles: PodLook[] = [...largeVariants, heads === 0 ? 'wide' : 'named'];
   const look = styles.find(fits) ?? 'small';
   const { width, height } = podSizes[look];
   return {

@@ -27,7 +27,7 @@ export class OverloadDetector {
    * Records a delay and returns the updated feed. `entries` already contains the delay's start and end entries.
    */
   merge(delay: Delay, entries: readonly ActivityEntry[]): readonly ActivityEntry[] {
-    if (lengthOf(delay) > delayMsMax) return entries;
+    if (durationOf(delay) > delayMsMax) return entries;
     if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > quietMs) {
       this.#delays = [];
       this.#notice = undefined;
@@ -36,11 +36,11 @@ export class OverloadDetector {
     const delayedComponents = [...new Set(this.#delays.map(({ start }) => start.name))];
     if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return entries;
     const replaced = new Set([this.#notice, ...this.#delays.flatMap(({ start, end }) => [start, end])]);
-    const longest = durationText(Math.max(...this.#delays.map(lengthOf)));
+    const longestDelay = durationText(Math.max(...this.#delays.map(durationOf)));
     this.#notice = {
       atMs: this.#notice?.atMs ?? delay.end.atMs,
       name: 'The machine may be overloaded:',
-      text: `${delayedComponents.length} components responded up to ${longest} late`,
+      text: `${delayedComponents.length} components responded up to ${longestDelay} late`,
       tone: 'warn',
       target: '#/usage?of=components',
     };
@@ -48,7 +48,7 @@ export class OverloadDetector {
   }
 }
 
-function lengthOf({ start, end }: Delay): number {
+function durationOf({ start, end }: Delay): number {
   return end.atMs - start.atMs;
 }
 

@@ -66,7 +66,7 @@ export class Playback {
   }
 
   statesAt(t: number): readonly RecordedStatus[] {
-    return this.#statuses[lastAt(this.#statuses, t)]?.value ?? [];
+    return this.#statuses[lastIndexAt(this.#statuses, t)]?.value ?? [];
   }
 
   /** Returns the etcd leader and the active instances at a wall-clock time. */
@@ -79,7 +79,7 @@ export class Playback {
   /** Returns the faults with their states at this moment. Later faults are left out. */
   faultsAt(t: number): readonly RecordedFault[] {
     const byId = new Map<string, RecordedFault>();
-    for (const { value } of this.#faults.slice(0, lastAt(this.#faults, t) + 1)) byId.set(value.id, value);
+    for (const { value } of this.#faults.slice(0, lastIndexAt(this.#faults, t) + 1)) byId.set(value.id, value);
     return [...byId.values()];
   }
 
@@ -94,7 +94,7 @@ export class Playback {
       string,
       { from: string; to: string; kind: string; messages: number; bytes: number }
     >();
-    for (const { kind, bytes, ...ends } of this.messages(fromMs, toT)) {
+    for (const { kind, bytes, ...ends } of this.messagesBetween(fromMs, toT)) {
       const [from, to] = [this.diagramNameOf(ends.from), this.diagramNameOf(ends.to)];
       const key = `${from}|${to}|${kind}`;
       const flow = flowsByKey.get(key) ?? { from, to, kind, messages: 0, bytes: 0 };
@@ -105,9 +105,9 @@ export class Playback {
     return [...flowsByKey.values()];
   }
 
-  messages(fromMs: number, toT: number): MessageRecord[] {
-    const firstIndex = lastAt(this.#messages, fromMs) + 1;
-    return this.#messages.slice(firstIndex, lastAt(this.#messages, toT) + 1).map(({ value }) => value);
+  messagesBetween(fromMs: number, toT: number): MessageRecord[] {
+    const firstIndex = lastIndexAt(this.#messages, fromMs) + 1;
+    return this.#messages.slice(firstIndex, lastIndexAt(this.#messages, toT) + 1).map(({ value }) => value);
   }
 
   /** Returns the name in the diagram: every sender or receiver that is not a component is a client. */
@@ -146,7 +146,7 @@ function pickEntries<T>(
 }
 
 /** Returns the index of the last entry that is not later than `t`, or -1. */
-function lastAt(list: readonly { readonly t: number }[], t: number): number {
+function lastIndexAt(list: readonly { readonly t: number }[], t: number): number {
   let [low, high] = [0, list.length];
   while (low < high) {
     const middle = (low + high) >> 1;

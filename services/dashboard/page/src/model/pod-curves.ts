@@ -26,13 +26,13 @@ export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken:
   const curve = curveBetween(ends.from, ends.to);
   const isFree = (box: Box) => !taken.some((other) => overlap(box, other));
   const label =
-    labelPositions.map((position) => pointOn(curve, position)).find((point) => isFree(labelAt(point))) ??
+    labelPositions.map((position) => pointOn(curve, position)).find((point) => isFree(labelBoxAt(point))) ??
     pointOn(curve, 0.5);
-  taken.push(labelAt(label));
+  taken.push(labelBoxAt(label));
   const [start, ...otherPoints] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
   const upper = arrowheadOf([pointOn(curve, 0.15), curve[0]]);
-  const lower = arrowheadOf([pointOn(curve, 0.85), curve[3]]);
-  const arrowheads = ends.from.y <= ends.to.y ? { from: upper, to: lower } : { from: lower, to: upper };
+  const lowerArrowhead = arrowheadOf([pointOn(curve, 0.85), curve[3]]);
+  const arrowheads = ends.from.y <= ends.to.y ? { from: upper, to: lowerArrowhead } : { from: lowerArrowhead, to: upper };
   return { path: `M${start}C${otherPoints.join(' ')}`, arrowheads, label };
 }
 
@@ -46,10 +46,10 @@ function curveBetween(a: Box, b: Box): Curve {
     const x = Math.max(top.x, bottom.x) + Math.min(90, 36 + (bottom.y - top.y) / 8);
     return [top, { x, y: top.y }, { x, y: bottom.y }, bottom];
   }
-  const isLevel = lower.y < upper.y + upper.height;
+  const isSameRow = lower.y < upper.y + upper.height;
   const start = { x: upper.x + upper.width * (0.5 + side / 4), y: upper.y + upper.height };
-  const end = { x: lower.x + lower.width * (0.5 - side / 4), y: lower.y + (isLevel ? lower.height : 0) };
-  const sag = isLevel ? Math.min(26, 6 + Math.abs(end.x - start.x) / 16) : 0;
+  const end = { x: lower.x + lower.width * (0.5 - side / 4), y: lower.y + (isSameRow ? lower.height : 0) };
+  const sag = isSameRow ? Math.min(26, 6 + Math.abs(end.x - start.x) / 16) : 0;
   const y = (start.y + end.y) / 2 + sag;
   return [start, { x: start.x, y }, { x: end.x, y }, end];
 }
@@ -63,7 +63,7 @@ function pointOn([start, firstControl, secondControl, end]: Curve, position: num
   return { x: coordinateOn('x'), y: coordinateOn('y') };
 }
 
-function labelAt({ x, y }: Point): Box {
+function labelBoxAt({ x, y }: Point): Box {
   return { x: x - labelSize.width / 2, y: y - labelSize.height / 2, ...labelSize };
 }
 

@@ -16,7 +16,7 @@ export interface PodMove {
 export class PodMoves {
   #previousPods: ReadonlyMap<string, PodCell> | undefined;
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
-  readonly #lost = new Map<string, { readonly pod: PodCell; seenMs: number }>();
+  readonly #lostPods = new Map<string, { readonly pod: PodCell; seenMs: number }>();
   /** Maps the UID of each unscheduled replacement to the pod that it replaces. */
   readonly #unscheduledReplacements = new Map<string, PodCell>();
 
@@ -24,7 +24,7 @@ export class PodMoves {
    * Returns the replacements that were scheduled to a different node from their predecessors since the last
    * call. `owners` distinguish the loss of a pod from a scale-down.
    */
-  look(
+  update(
     pods: readonly PodCell[],
     nowMs: number,
     owners: readonly { uid: string; desired: number }[] = [],
@@ -40,8 +40,8 @@ export class PodMoves {
       if (count !== undefined && previousPods.has(pod.uid) && !isLost(pod)) missingCountByOwner.set(pod.owner, count - 1);
     }
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
-    for (const [uid, { pod }] of this.#lost)
-      if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
+    for (const [uid, { pod }] of this.#lostPods)
+      if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lostPods.delete(uid);
     for (const uid of this.#unscheduledReplacements.keys()) if (!currentPods.has(uid)) this.#unscheduledReplacements.delete(uid);
     return pods.flatMap((to) => {
       const from = previousPods.has(to.uid) ? this.#unscheduledReplacements.get(to.uid) : this.#takePredecessor(to);
@@ -56,22 +56,22 @@ export class PodMoves {
   }
 
   #updateLostPods(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
-    for (const [uid, entry] of this.#lost) {
+    for (const [uid, entry] of this.#lostPods) {
       if (previousPods.has(uid)) entry.seenMs = nowMs;
-      else if (nowMs - entry.seenMs > replaceableMs) this.#lost.delete(uid);
+      else if (nowMs - entry.seenMs > replaceableMs) this.#lostPods.delete(uid);
     }
     for (const pod of previousPods.values()) {
-      const now = currentPods.get(pod.uid);
-      if (pod.owner !== '' && pod.node !== '' && !isLost(pod) && (now === undefined || isLost(now)))
-        this.#lost.set(pod.uid, { pod, seenMs: nowMs });
+      const currentPod = currentPods.get(pod.uid);
+      if (pod.owner !== '' && pod.node !== '' && !isLost(pod) && (currentPod === undefined || isLost(currentPod)))
+        this.#lostPods.set(pod.uid, { pod, seenMs: nowMs });
     }
   }
 
   #takePredecessor({ owner, name }: PodCell): PodCell | undefined {
-    const candidates = [...this.#lost.values()].map(({ pod }) => pod).filter((pod) => pod.owner === owner);
+    const candidates = [...this.#lostPods.values()].map(({ pod }) => pod).filter((pod) => pod.owner === owner);
     // Prefer the lost pod of the same name, because a StatefulSet reuses names.
     const predecessor = candidates.find((pod) => pod.name === name) ?? candidates[0];
-    if (predecessor !== undefined) this.#lost.delete(predecessor.uid);
+    if (predecessor !== undefined) this.#lostPods.delete(predecessor.uid);
     return predecessor;
   }
 }

@@ -44,13 +44,13 @@ export interface RoleSpan {
  * at any past time. Limited to the latest `samplesMax` changes per member.
  */
 export class RaftHistory {
-  readonly #members = new Map<string, RaftSample[]>();
+  readonly #samplesByMember = new Map<string, RaftSample[]>();
   readonly #timers = new Map<string, ElectionTimers>();
   #events: RaftEvent[] = [];
 
   /** Records a status. `timeMs` is clamped, so that a member's samples stay in time order. */
   add(timeMs: number, name: string, status: RaftMemberStatus | undefined): void {
-    const samples = this.#members.get(name) ?? [];
+    const samples = this.#samplesByMember.get(name) ?? [];
     const previousSample = samples.at(-1);
     const atMs = Math.max(timeMs, previousSample?.atMs ?? timeMs);
     const timers = this.#timers.get(name) ?? new ElectionTimers();
@@ -59,9 +59,9 @@ export class RaftHistory {
     if (previousSample !== undefined && withoutTimer(previousSample.status) === withoutTimer(status)) return;
     samples.push({ atMs, status });
     if (samples.length > samplesMax) samples.shift();
-    this.#members.set(name, samples);
-    const isNew = previousSample === undefined ? status?.role === 'learner' : previousSample.isRemoved;
-    if (isNew) this.#addEvent({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
+    this.#samplesByMember.set(name, samples);
+    const hasJoined = previousSample === undefined ? status?.role === 'learner' : previousSample.isRemoved;
+    if (hasJoined) this.#addEvent({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
     else if (previousSample !== undefined) this.#addEvent(describeTransition(atMs, name, previousSample.status, status));
   }
 
@@ -69,8 +69,8 @@ export class RaftHistory {
    * Records that the members which are not in `names` have left the cluster. Returns whether any member was
    * removed.
    */
-  keepOnly(timeMs: number, names: readonly string[]): boolean {
-    const removed = [...this.#members].filter(
+  retainMembers(timeMs: number, names: readonly string[]): boolean {
+    const removed = [...this.#samplesByMember].filter(
       ([name, samples]) => !names.includes(name) && samples.at(-1)?.isRemoved !== true,
     );
     for (const [member, samples] of removed) {
@@ -87,7 +87,7 @@ export class RaftHistory {
 
   /** The members' names, sorted. They include removed members. */
   get memberNames(): string[] {
-    return [...this.#members.keys()].sort();
+    return [...this.#samplesByMember.keys()].sort();
   }
 
   get events(): readonly RaftEvent[] {
@@ -96,7 +96,7 @@ export class RaftHistory {
 
   /** Returns the time from the first to the last sample, or undefined if there are none. */
   span(): { readonly fromMs: number; readonly toMs: number } | undefined {
-    const sampleLists = [...this.#members.values()].filter((samples) => samples.length > 0);
+    const sampleLists = [...this.#samplesByMember.values()].filter((samples) => samples.length > 0);
     if (sampleLists.length === 0) return undefined;
     return {
       fromMs: Math.min(...sampleLists.map((samples) => samples[0]?.atMs ?? 0)),
@@ -107,8 +107,8 @@ export class RaftHistory {
   /** Returns the members that the cluster had at `atMs`, with their statuses. */
   membersAt(atMs: number): RaftMoment[] {
     return this.memberNames.flatMap((name) => {
-      const samples = this.#members.get(name) ?? [];
-      const sample = latest(samples, atMs);
+      const samples = this.#samplesByMember.get(name) ?? [];
+      const sample = sampleAt(samples, atMs);
       // A member whose first sample is as a learner joined later, so it is absent before that sample.
       const isAbsent = sample === undefined ? samples[0]?.status?.role === 'learner' : sample.isRemoved;
       return isAbsent ? [] : [{ name, status: sample?.status }];
@@ -122,19 +122,19 @@ export class RaftHistory {
   ballotsFor(candidate: RaftMemberStatus, atMs: number): Ballot[] {
     if (candidate.role !== 'candidate' && candidate.role !== 'leader') return [];
     return (candidate.voters ?? this.memberNames).toSorted().map((voter): Ballot => {
-      const samples = this.#members.get(voter) ?? [];
+      const samples = this.#samplesByMember.get(voter) ?? [];
       // A vote cannot change within its term, so it stays known after the voter has gone down.
       const vote = samples.findLast((sample) => sample.atMs <= atMs && sample.status?.term === candidate.term)
         ?.status?.vote;
       if (vote) return { voter, vote: vote === candidate.name ? 'granted' : 'other' };
-      const term = latest(samples, atMs)?.status?.term;
+      const term = sampleAt(samples, atMs)?.status?.term;
       return { voter, vote: term === undefined || term > candidate.term ? 'unknown' : 'none' };
     });
   }
 
   /** Returns for how long no responding member has known a leader, within the stored history. */
   leaderlessMs(atMs: number): number {
-    const leaderLostTimesMs = [...this.#members.values()].map((samples) => {
+    const leaderLostTimesMs = [...this.#samplesByMember.values()].map((samples) => {
       const index = samples.findLastIndex((sample) => sample.atMs <= atMs && sample.status?.leader);
       return Math.min(atMs, samples[index + 1]?.atMs ?? atMs);
     });
@@ -147,7 +147,7 @@ export class RaftHistory {
 
   /** Returns the time of the next change of any member after the moment, or of the previous one before it. */
   adjacentChangeMs(atMs: number, direction: 1 | -1): number | undefined {
-    const times = [...this.#members.values()].flatMap((samples) => {
+    const times = [...this.#samplesByMember.values()].flatMap((samples) => {
       const index = indexAt(samples, direction === 1 ? atMs : atMs - 1);
       const changeAtMs = samples[direction === 1 ? index + 1 : index]?.atMs;
       return changeAtMs === undefined ? [] : [changeAtMs];
@@ -158,7 +158,7 @@ export class RaftHistory {
 
   roles(name: string, toMs: number): RoleSpan[] {
     const spans: RoleSpan[] = [];
-    for (const { atMs, status, isRemoved } of this.#members.get(name) ?? []) {
+    for (const { atMs, status, isRemoved } of this.#samplesByMember.get(name) ?? []) {
       const role = status?.role ?? (isRemoved ? 'removed' : 'gone');
       const term = status?.term ?? 0;
       const lastSpan = spans.at(-1);
@@ -217,6 +217,6 @@ function indexAt(samples: readonly RaftSample[], atMs: number): number {
   return low - 1;
 }
 
-function latest(samples: readonly RaftSample[], atMs: number): RaftSample | undefined {
+function sampleAt(samples: readonly RaftSample[], atMs: number): RaftSample | undefined {
   return samples[indexAt(samples, atMs)];
 }

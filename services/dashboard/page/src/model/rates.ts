@@ -23,24 +23,24 @@ export function linkKey(end: string, otherEnd: string): string {
  * window of `windowSeconds`.
  */
 export class Rates {
-  readonly #links = new Map<string, Slot[]>();
+  readonly #slotsByLink = new Map<string, Slot[]>();
   #currentSecond = 0;
 
   add(from: string, to: string, messages: number, bytes: number, nowMs: number): void {
     this.#advance(nowMs);
     const key = linkKey(from, to);
-    const slots = this.#links.get(key) ?? emptySlots();
+    const slots = this.#slotsByLink.get(key) ?? emptySlots();
     const slot = slots[this.#currentSecond % slots.length];
     if (slot === undefined) return;
     slot.messages += messages;
     slot.bytes += bytes;
-    this.#links.set(key, slots);
+    this.#slotsByLink.set(key, slots);
   }
 
   /** Returns the links, busiest first. Links that were used earlier stay in the list. */
   list(nowMs: number): LinkRate[] {
     this.#advance(nowMs);
-    return [...this.#links]
+    return [...this.#slotsByLink]
       .map(([key, slots]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
@@ -62,7 +62,7 @@ export class Rates {
     const second = Math.floor(nowMs / 1_000);
     const slotsToClear = Math.min(second - this.#currentSecond, windowSeconds + 1);
     for (let step = 1; step <= slotsToClear; step += 1)
-      for (const slots of this.#links.values())
+      for (const slots of this.#slotsByLink.values())
         slots[(second - slotsToClear + step) % slots.length] = { messages: 0, bytes: 0 };
     this.#currentSecond = second;
   }

@@ -40,8 +40,8 @@ export class RecentConnections {
     for (const map of Object.values(this.#byCategory)) map.delete(connection.id);
     const category = hasProblem(connection) ? 'troubled' : 'good';
     const connections = this.#byCategory[category].set(connection.id, connection);
-    const [oldest = ''] = connections.keys();
-    if (connections.size > connectionsMax[category]) connections.delete(oldest);
+    const [oldestId = ''] = connections.keys();
+    if (connections.size > connectionsMax[category]) connections.delete(oldestId);
   }
 
   /** Oldest first. */

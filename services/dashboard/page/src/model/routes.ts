@@ -1,6 +1,6 @@
 import { parseInstanceName } from '@kubelab/topology';
 import type { Placed } from './boxes.js';
-import { clientName, type Layout, middleRoom, railRoom } from './layout.js';
+import { clientName, type Layout, columnGap, railRoom } from './layout.js';
 import { channelHeight } from './machine-layout.js';
 import { linkKey } from './rates.js';
 
@@ -34,9 +34,9 @@ export function plannedLinks(names: readonly string[]): Set<string> {
   for (const name of [clientName, ...names]) {
     const calls = parseInstanceName(name)?.description.calledKinds ?? [];
     // A component that declares no calls still uses the API, so it gets links to the apiservers.
-    const kinds = calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
+    const calledKinds = calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
     for (const other of names)
-      if (other !== name && kinds.includes(parseInstanceName(other)?.description.kind ?? ''))
+      if (other !== name && calledKinds.includes(parseInstanceName(other)?.description.kind ?? ''))
         keys.add(linkKey(name, other));
   }
   return keys;
@@ -50,7 +50,7 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
   const lane = laneOf(b, layout);
   if (a.zone === 'api' && b.zone !== 'api') {
     // An apiserver in the upper of two rows is reached through the gap below it.
-    const isUpper = inZone(layout, 'api').some(({ y }) => y > a.y);
+    const isUpper = cardsInZone(layout, 'api').some(({ y }) => y > a.y);
     const x = a.railX + lane.share * (isUpper ? gapLanesWidth : a.width - 16);
     const corners = toBus(b, layout.isWide && b.zone === 'machine' ? { ...lane, x } : lane, layout);
     return rounded([{ x, y: a.y + a.height }, { x, y: lane.y }, ...corners.reverse()]);
@@ -59,18 +59,18 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
   const routeFromA = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
   const routeFromB = toBus(b, lane, layout);
   // Drop the segments that both routes share, so that the link does not detour to the bus and back.
-  while (routeFromA.length > 2 && routeFromB.length > 2 && isSame(routeFromA.at(-1), routeFromB.at(-1))) {
+  while (routeFromA.length > 2 && routeFromB.length > 2 && isSamePoint(routeFromA.at(-1), routeFromB.at(-1))) {
     routeFromA.pop();
     routeFromB.pop();
   }
   return rounded([...routeFromA, ...routeFromB.reverse()]);
 }
 
-function inZone({ places }: Layout, zone: Placed['zone']): Placed[] {
+function cardsInZone({ places }: Layout, zone: Placed['zone']): Placed[] {
   return [...places.values()].filter((place) => place.zone === zone);
 }
 
-function isSame(a: Point | undefined, b: Point | undefined): boolean {
+function isSamePoint(a: Point | undefined, b: Point | undefined): boolean {
   return a?.x === b?.x && a?.y === b?.y;
 }
 
@@ -85,12 +85,12 @@ interface Lane extends Point {
 /** Lanes are nested, so that the links of one column to one apiserver do not cross. */
 function laneOf(card: Placed, layout: Layout): Lane {
   const { bus, width, isWide } = layout;
-  const sides = inZone(layout, 'side');
+  const sides = cardsInZone(layout, 'side');
   const [leftCards, right] = [
     sides.filter(({ x, railX }) => railX > x),
     sides.filter(({ x, railX }) => railX < x),
   ];
-  const machineCards = inZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
+  const machineCards = cardsInZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
   const allClients = [...leftCards, ...machineCards, ...right.toReversed()];
   const positionIn = (cards: readonly Placed[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
@@ -100,11 +100,11 @@ function laneOf(card: Placed, layout: Layout): Lane {
   };
   const share = positionIn(allClients) - 0.5;
   const y = bus.y + bus.height * depthIn(isWide ? [...leftCards, ...right.toReversed()] : allClients);
-  const inwards = leftCards.includes(card) ? 0.5 - positionIn(leftCards) : positionIn(right) - 0.5;
+  const inwardOffset = leftCards.includes(card) ? 0.5 - positionIn(leftCards) : positionIn(right) - 0.5;
   const x =
     isWide && card.zone === 'side'
-      ? card.railX + inwards * (railRoom - 8)
-      : width / 2 + share * (middleRoom - 12);
+      ? card.railX + inwardOffset * (railRoom - 8)
+      : width / 2 + share * (columnGap - 12);
   return { x, y, share, depth: depthIn(machineCards) };
 }
 
@@ -113,7 +113,7 @@ function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
   const { x: railX, y: busY } = lane;
   switch (card.zone) {
     case 'store': {
-      const [api] = inZone(layout, 'api');
+      const [api] = cardsInZone(layout, 'api');
       const corridor = { x: (api?.x ?? card.x) - 7, y: api?.y ?? busY };
       return [...routeFromMember(card, corridor, layout, card.railX), { x: corridor.x, y: busY }];
     }
@@ -160,7 +160,7 @@ function anchorX(from: Placed, to: Placed): number {
 
 /** An apiserver in the lower of two rows is reached through the gap above it. */
 function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
-  const top = Math.min(...inZone(layout, 'api').map(({ y }) => y));
+  const top = Math.min(...cardsInZone(layout, 'api').map(({ y }) => y));
   const startX = anchorX(member, api);
   if (api.y === top) return routeFromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
   return [...routeFromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
@@ -169,15 +169,15 @@ function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
 /** The link from an etcd member in the upper of two rows first goes down through the gap below it. */
 function routeFromMember(member: Placed, end: Point, layout: Layout, startX: number): Route {
   const bottom = member.y + member.height;
-  const lowest = Math.max(...inZone(layout, 'store').map(({ y, height }) => y + height));
-  const start = { x: bottom === lowest ? startX : member.railX, y: lowest };
+  const lowestY = Math.max(...cardsInZone(layout, 'store').map(({ y, height }) => y + height));
+  const start = { x: bottom === lowestY ? startX : member.railX, y: lowestY };
   const middle = (start.y + end.y) / 2;
   const descent = sampleBezier(start, { x: start.x, y: middle }, { x: end.x, y: middle }, end);
-  return bottom === lowest ? descent : [{ x: start.x, y: bottom }, ...descent];
+  return bottom === lowestY ? descent : [{ x: start.x, y: bottom }, ...descent];
 }
 
 function routeBetweenMembers(a: Placed, b: Placed, layout: Layout): Route {
-  const members = inZone(layout, 'store');
+  const members = cardsInZone(layout, 'store');
   const [upperY, lowerY] = [Math.min(...members.map(({ y }) => y)), Math.max(...members.map(({ y }) => y))];
   if (upperY !== lowerY) {
     // The many links of two rows share a line between the rows.
@@ -205,7 +205,7 @@ function routeBetweenMembers(a: Placed, b: Placed, layout: Layout): Route {
 
 /** Replaces each corner with an arc. */
 export function rounded(corners: Route): Route {
-  const points = corners.filter((point, index) => !isSame(point, corners[index - 1]));
+  const points = corners.filter((point, index) => !isSamePoint(point, corners[index - 1]));
   return points.flatMap((corner, index) => {
     const [before, after] = [points[index - 1], points[index + 1]];
     if (before === undefined || after === undefined) return [corner];

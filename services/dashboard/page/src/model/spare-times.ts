@@ -18,9 +18,9 @@ const strideMs = 30_000;
  */
 export function spareTimes(inputs: readonly InputMark[], nowMs: number): number[] {
   const actionTimesMs = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
-  const [lastMs, previousMs] = new Set(actionTimesMs.toReversed());
+  const [lastActionAtMs, previousMs] = new Set(actionTimesMs.toReversed());
   const recentMs = nowMs - (nowMs % strideMs);
-  return [lastMs, recentMs - (lastMs ?? 0) >= strideMs ? recentMs : previousMs]
+  return [lastActionAtMs, recentMs - (lastActionAtMs ?? 0) >= strideMs ? recentMs : previousMs]
     .filter((timeMs) => timeMs !== undefined)
     .slice(0, startAgesMs.filter((ageMs) => nowMs >= ageMs).length);
 }

@@ -31,14 +31,14 @@ export function trackOf(route: Route): Track {
 }
 
 /**
- * Writes the position after `distance` into `out`, shifted by `sideOffset` to the right of the direction of
+ * Writes the position after `distance` into `result`, shifted by `sideOffset` to the right of the direction of
  * travel. It does not allocate memory, because it is called thousands of times per frame. A reversed position
  * is measured from the end of the track.
  */
 export function moveAlong(
   { points, length }: Track,
   position: { readonly distance: number; readonly isReversed: boolean; readonly sideOffset: number },
-  out: { x: number; y: number },
+  result: { x: number; y: number },
 ): void {
   const distance = Math.max(
     0,
@@ -51,6 +51,6 @@ export function moveAlong(
   const segmentLength = Math.hypot(dx, dy) || 1;
   const remainder = Math.min(segmentLength, distance - index * spacing);
   const sideOffset = position.isReversed ? -position.sideOffset : position.sideOffset;
-  out.x = from.x + (dx * remainder - dy * sideOffset) / segmentLength;
-  out.y = from.y + (dy * remainder + dx * sideOffset) / segmentLength;
+  result.x = from.x + (dx * remainder - dy * sideOffset) / segmentLength;
+  result.y = from.y + (dy * remainder + dx * sideOffset) / segmentLength;
 }

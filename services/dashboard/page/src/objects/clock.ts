@@ -12,7 +12,7 @@ setInterval(() => {
   if (!document.hidden) nowMs.value = clusterNowMs();
 }, tickMs);
 
-export function later(work: () => void, delayMs: number): () => void {
+export function runLater(work: () => void, delayMs: number): () => void {
   const timer = setTimeout(work, delayMs);
   return () => clearTimeout(timer);
 }
@@ -26,7 +26,7 @@ export function poll(work: () => Promise<void>, periodMs: number): () => void {
   let cancelTimer = () => {};
   const runOnce = async () => {
     if (!document.hidden) await work();
-    if (!isStopped) cancelTimer = later(() => void runOnce(), periodMs);
+    if (!isStopped) cancelTimer = runLater(() => void runOnce(), periodMs);
   };
   void runOnce();
   return () => {
@@ -44,15 +44,15 @@ let lastRenderAtMs = Number.NEGATIVE_INFINITY;
  * uses a one-second timer.
  */
 export function scheduleRender(work: () => void): void {
-  const isRequested = pendingCallbacks.size > 0;
+  const isScheduled = pendingCallbacks.size > 0;
   pendingCallbacks.add(work);
-  if (isRequested) return;
+  if (isScheduled) return;
   const runCallbacks = () => {
     lastRenderAtMs = performance.now();
     const callbacks = [...pendingCallbacks];
     pendingCallbacks.clear();
     for (const callback of callbacks) callback();
   };
-  if (document.hidden) later(runCallbacks, tickMs);
-  else later(() => requestAnimationFrame(runCallbacks), Math.max(0, lastRenderAtMs + renderIntervalMs - performance.now()));
+  if (document.hidden) runLater(runCallbacks, tickMs);
+  else runLater(() => requestAnimationFrame(runCallbacks), Math.max(0, lastRenderAtMs + renderIntervalMs - performance.now()));
 }

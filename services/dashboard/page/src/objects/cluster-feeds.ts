@@ -19,7 +19,7 @@ import { ApiError, list } from '../api.js';
 import { type SliceState, sliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
-import { type NodeCard, nodeCard } from './model/nodes.js';
+import { type NodeCard, toNodeCard } from './model/nodes.js';
 import { type Amounts, type PodCell, podCell } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
@@ -33,7 +33,7 @@ import {
 } from './model/workloads.js';
 import { useFeed } from './use-feed.js';
 
-const metricsMs = 10_000;
+const metricsPollMs = 10_000;
 
 /**
  * Casts the object in a Table row to `T`. The type is not checked, because the apiserver follows its schema.
@@ -76,7 +76,7 @@ export function useNodes(): Feed<NodeCard> | undefined {
   return useFeed('nodes', () => ({
     path: '/api/v1/nodes',
     include: 'Object' as const,
-    project: (row, columns) => nodeCard(objectOf<Node>(row), statusOf(row, columns)),
+    project: (row, columns) => toNodeCard(objectOf<Node>(row), statusOf(row, columns)),
   }));
 }
 
@@ -136,14 +136,14 @@ export function useNodeMetrics(): NodeUsage {
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof Error)) throw error;
-        const isAbsent = error instanceof ApiError && error.code === 404;
+        const isApiMissing = error instanceof ApiError && error.code === 404;
         setUse((previousUsage) => ({
           ...previousUsage,
-          unavailableReason: isAbsent ? 'The metrics.k8s.io API is not available.' : error.message,
+          unavailableReason: isApiMissing ? 'The metrics.k8s.io API is not available.' : error.message,
         }));
       }
     };
-    const stop = poll(refresh, metricsMs);
+    const stop = poll(refresh, metricsPollMs);
     return () => {
       unmounted.abort();
       stop();

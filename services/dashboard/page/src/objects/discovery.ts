@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { json } from '../api.js';
+import { requestJson } from '../api.js';
 import { apiState } from './api-health.js';
-import { type Kind, kindsOf } from './model/kinds.js';
+import { type Kind, parseDiscovery } from './model/kinds.js';
 
 const aggregatedDiscoveryMediaType = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
@@ -21,11 +21,11 @@ export function useKinds(): void {
 
 async function readKinds(signal: AbortSignal): Promise<readonly Kind[]> {
   if (apiState.peek() === 'unreachable')
-    return kinds.peek() ?? (await json<{ kinds: Kind[] }>('/dashboard/last-known/kinds', { signal })).kinds;
+    return kinds.peek() ?? (await requestJson<{ kinds: Kind[] }>('/dashboard/last-known/kinds', { signal })).kinds;
   const documents = await Promise.all(
-    ['/api', '/apis'].map((path) => json<unknown>(path, { accept: aggregatedDiscoveryMediaType, signal })),
+    ['/api', '/apis'].map((path) => requestJson<unknown>(path, { accept: aggregatedDiscoveryMediaType, signal })),
   );
-  return documents.flatMap(kindsOf);
+  return documents.flatMap(parseDiscovery);
 }
 
 export async function loadKinds(signal: AbortSignal = new AbortController().signal): Promise<void> {

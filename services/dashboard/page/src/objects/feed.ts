@@ -1,10 +1,10 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { type ReadonlySignal, type Signal, signal } from '@preact/signals';
-import { ApiError, json } from '../api.js';
+import { ApiError, requestJson } from '../api.js';
 import type { LastKnownFacts } from '../model/api-health.js';
 import { type Socket, transport } from '../transport.js';
 import { apiState, isRejection, markLastKnown } from './api-health.js';
-import { scheduleRender, later, poll } from './clock.js';
+import { scheduleRender, runLater, poll } from './clock.js';
 import { Collection } from './model/collection.js';
 import { RequestSlots } from './model/request-slots.js';
 import { type Column, parseTable, type RawRow, type Table } from './model/table.js';
@@ -121,7 +121,7 @@ export class Feed<Item extends { readonly key: string }> {
 
   /** Returns whether an apiserver has sent the list. */
   async #loadList(signal: AbortSignal): Promise<boolean> {
-    const cancelPreview = later(() => void this.#preview(signal), slowReadMs);
+    const cancelPreview = runLater(() => void this.#preview(signal), slowReadMs);
     try {
       if (await this.#readApi(signal)) return true;
       if (this.#state.peek().kind !== 'last-known') this.#showLastKnown(await this.#readLastKnown(signal));
@@ -170,7 +170,7 @@ export class Feed<Item extends { readonly key: string }> {
     do {
       const query = { ...this.#query(), resourceVersion, limit: pageSize, continue: continueToken };
       const table = this.#appendRows(
-        await listSlots.run(() => json(this.#options.path, { query, accept: tableMediaType, signal })),
+        await listSlots.run(() => requestJson(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
       );
       if (this.items.size === 0 && table.continueToken !== '') this.#show(items, undefined);
@@ -183,7 +183,7 @@ export class Feed<Item extends { readonly key: string }> {
 
   #readLastKnown(signal: AbortSignal): Promise<LastKnownFacts> {
     const body = { path: this.#options.path, ...this.#query() };
-    return json('/dashboard/last-known/table', { method: 'POST', body, signal });
+    return requestJson('/dashboard/last-known/table', { method: 'POST', body, signal });
   }
 
   #showLastKnown(table: LastKnownFacts): void {
@@ -223,11 +223,11 @@ export class Feed<Item extends { readonly key: string }> {
     const parameters = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
     const searchParams = new URLSearchParams([...parameters, ['kubelab.accept', tableMediaType]]);
     const socket = transport.openSocket(`${this.#options.path}?${searchParams}`);
-    let opened = false;
+    let hasOpened = false;
     let needsRelist = false;
     this.#socket = socket;
     socket.addEventListener('open', () => {
-      opened = true;
+      hasOpened = true;
       this.#state.value = { kind: 'live' };
     });
     socket.addEventListener('message', ({ data }: MessageEvent<string>) => {
@@ -237,7 +237,7 @@ export class Feed<Item extends { readonly key: string }> {
     });
     socket.addEventListener('close', () => {
       if (signal.aborted) return;
-      if (opened && !needsRelist && apiState.peek() !== 'unreachable') this.#retryLater(() => this.#watch());
+      if (hasOpened && !needsRelist && apiState.peek() !== 'unreachable') this.#retryLater(() => this.#watch());
       else this.#retryLater(() => void this.#listAndWatch());
     });
   }
@@ -273,7 +273,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   #retryLater(work: () => void): void {
-    this.#cancelTimer = later(work, this.#retryMs);
+    this.#cancelTimer = runLater(work, this.#retryMs);
     this.#retryMs = Math.min(retryMaxMs, 2 * this.#retryMs);
   }
 

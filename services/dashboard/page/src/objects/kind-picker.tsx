@@ -12,7 +12,7 @@ export function KindPicker(props: {
   readonly onPick: (kind: Kind) => void;
 }) {
   const id = useId();
-  const input = useRef<HTMLInputElement>(null);
+  const inputRef = useRef<HTMLInputElement>(null);
   const [isOpen, setOpen] = useState(false);
   const [searchText, setText] = useState('');
   const [activeIndex, setAt] = useState(0);
@@ -26,7 +26,7 @@ export function KindPicker(props: {
   const pick = (kind: Kind | undefined) => {
     setOpen(false);
     if (kind !== undefined) props.onPick(kind);
-    input.current?.blur();
+    inputRef.current?.blur();
   };
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key === 'Enter') pick(matches[activeIndex]);
@@ -41,7 +41,7 @@ export function KindPicker(props: {
   return (
     <div class="o-picker">
       <input
-        ref={input}
+        ref={inputRef}
         class="input"
         role="combobox"
         aria-label="Kind of objects"

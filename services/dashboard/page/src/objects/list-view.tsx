@@ -12,7 +12,7 @@ import { commonKinds, type Kind, kindKey, pathOf } from './model/kinds.js';
 import {
   compareRows,
   matchesWords,
-  type Order,
+  type SortOrder,
   type Row,
   rowOf,
   selectColumns,
@@ -136,7 +136,7 @@ function Rows(props: {
   readonly showNamespace: boolean;
 }) {
   const { feed, kind, showNamespace } = props;
-  const [order, setOrder] = useState<Order>({ column: -1, descending: false });
+  const [order, setOrder] = useState<SortOrder>({ column: -1, descending: false });
   const version = feed.version.value;
   const allColumns = feed.columns.value;
   const layout = { isWide: props.wide, isPhone: isPhone.value, showNamespace };
@@ -160,8 +160,8 @@ function Rows(props: {
       <p class="o-count" role="status">
         <span class="number">{rows.length === total ? total : `${rows.length} of ${total}`}</span>{' '}
         {total === 1 ? kind.kind.toLowerCase() : kind.resource}
-        {feed.items.overflow > 0
-          ? `; ${feed.items.overflow} more are not shown: filter by namespace or labels`
+        {feed.items.overflowCount > 0
+          ? `; ${feed.items.overflowCount} more are not shown: filter by namespace or labels`
           : ''}
       </p>
       {rows.length === 0 ? (
@@ -172,7 +172,7 @@ function Rows(props: {
           columns={columns}
           rows={rows}
           order={order}
-          onOrder={setOrder}
+          onSort={setOrder}
           linkOf={(row) => objectLink(kind, row.namespace, row.name)}
         />
       )}
@@ -183,10 +183,10 @@ function Rows(props: {
 function EmptyList({ kind, isFiltered }: { readonly kind: Kind; readonly isFiltered: boolean }) {
   const { query } = route.value;
   if (apiState.value !== 'current' && !isFiltered) return <Notice title={`No ${kind.resource} are known`} />;
-  const narrowed = isFiltered || query.has('ns') || query.has('labels');
+  const hasFilter = isFiltered || query.has('ns') || query.has('labels');
   return (
-    <Notice title={narrowed ? `No ${kind.resource} match` : `There are no ${kind.resource} yet`}>
-      {narrowed ? (
+    <Notice title={hasFilter ? `No ${kind.resource} match` : `There are no ${kind.resource} yet`}>
+      {hasFilter ? (
         <button type="button" class="button" onClick={() => setQuery({ ns: '', labels: '', q: '' })}>
           Show all
         </button>
@@ -200,7 +200,7 @@ function EmptyList({ kind, isFiltered }: { readonly kind: Kind; readonly isFilte
 }
 
 /** Shown while discovery has not responded, or if there is no such kind. */
-export function NoKind({ kindName }: { readonly kindName: string }) {
+export function UnknownKind({ kindName }: { readonly kindName: string }) {
   if (kindsError.value !== '') return <ErrorNotice error={new Error(kindsError.value)} subject="The kinds" />;
   if (kinds.value === undefined) return <Spinner subject="kinds" />;
   return (

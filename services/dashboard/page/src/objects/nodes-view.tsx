@@ -1,17 +1,17 @@
 import './objects.css';
 import { messageOf } from '@kubelab/world/helpers';
 import { useMemo, useState } from 'preact/hooks';
-import { json, sampledTraceparent } from '../api.js';
+import { requestJson, sampledTraceparent } from '../api.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { useNodeMetrics, useNodes, usePods } from './cluster-feeds.js';
 import type { Feed } from './feed.js';
 import {
-  isBad,
+  isUnhealthyCondition,
   missingFeatureNotes,
   type NodeCard,
   type NodeLoad,
-  nodeLoads,
+  computeNodeLoads,
   shareOf,
   taintText,
   zoneOf,
@@ -67,8 +67,8 @@ function NodeGrid(props: {
   const versions = `${nodes.version.value} ${pods.version.value}`;
   const loads = useMemo(
     () =>
-      nodeLoads(nodes.items.items(), pods.items.items(), byNode)
-        .filter(({ node }) => matches(node, searchText))
+      computeNodeLoads(nodes.items.items(), pods.items.items(), byNode)
+        .filter(({ node }) => matchesSearch(node, searchText))
         .sort((a, b) => compareByTaints(a.node, b.node) || nameCollator.compare(a.node.name, b.node.name)),
     [versions, byNode, searchText],
   );
@@ -112,7 +112,7 @@ function compareByTaints(a: NodeCard, b: NodeCard): number {
   return Number(a.taints.length > 0) - Number(b.taints.length > 0);
 }
 
-function matches({ name, labels, taints }: NodeCard, searchText: string): boolean {
+function matchesSearch({ name, labels, taints }: NodeCard, searchText: string): boolean {
   if (searchText === '') return true;
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   return [name, ...pairs, ...taints.map(taintText)].some((text) => text.toLowerCase().includes(searchText));
@@ -176,12 +176,12 @@ function Card({ load }: { readonly load: NodeLoad }) {
 
 /** Shows taints and problematic conditions. */
 function NodeBadges({ node }: { readonly node: NodeCard }) {
-  const unhealthyConditions = node.conditions.filter(isBad);
-  const notes = node.conditions.filter(
+  const unhealthyConditions = node.conditions.filter(isUnhealthyCondition);
+  const missingFeatures = node.conditions.filter(
     ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
   );
   const healthyTypes = node.conditions
-    .filter((condition) => !isBad(condition) && !notes.includes(condition))
+    .filter((condition) => !isUnhealthyCondition(condition) && !missingFeatures.includes(condition))
     .map(({ type }) => type);
   return (
     <ul class="o-signs">
@@ -190,7 +190,7 @@ function NodeBadges({ node }: { readonly node: NodeCard }) {
           {type} {status}
         </li>
       ))}
-      {notes.map(({ type, message }) => (
+      {missingFeatures.map(({ type, message }) => (
         <li key={type} class="badge" title={message}>
           {missingFeatureNotes.get(type)}
         </li>
@@ -235,7 +235,7 @@ function Meter(props: {
     <div class="o-meter" title={tooltip}>
       <div class="o-meter-head">
         <h3>{title}</h3>
-        <span class={share.over ? 'o-bad' : 'muted'}>{summary}</span>
+        <span class={share.isOvercommitted ? 'o-bad' : 'muted'}>{summary}</span>
         <span class="spacer" />
         <span class="number">{format(amounts.allocatable)}</span>
       </div>
@@ -248,7 +248,7 @@ function Meter(props: {
       />
       <div class="o-track" aria-hidden="true">
         <div
-          class={`o-fill${share.over ? ' o-over' : ''}`}
+          class={`o-fill${share.isOvercommitted ? ' o-over' : ''}`}
           style={{ width: `${(share.requested * 100).toFixed(1)}%` }}
         />
         {share.used === undefined ? null : (
@@ -264,7 +264,7 @@ function CordonButton({ node }: { readonly node: NodeCard }) {
   const label = node.unschedulable ? 'Uncordon' : 'Cordon';
   const toggleCordon = () => {
     const patch = cordonPatch(!node.unschedulable);
-    json(`/api/v1/nodes/${encodeURIComponent(node.name)}`, {
+    requestJson(`/api/v1/nodes/${encodeURIComponent(node.name)}`, {
       method: 'PATCH',
       body: patch.body,
       contentType: patch.type,

@@ -1,6 +1,6 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, json } from '../api.js';
+import { ApiError, requestJson } from '../api.js';
 import { ObjectFaults } from '../live/chaos/fault-buttons.js';
 import { navigate, link, route, setQuery } from '../router.js';
 import { ConditionList } from './conditions.js';
@@ -139,7 +139,7 @@ function DeleteDialog(props: {
   const deleteObject = async () => {
     const preconditions = typeof props.uid === 'string' ? { uid: props.uid } : {};
     const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: cascade, preconditions };
-    await json(pathOf(kind, { namespace, name }), { method: 'DELETE', body }).catch((failure: unknown) => {
+    await requestJson(pathOf(kind, { namespace, name }), { method: 'DELETE', body }).catch((failure: unknown) => {
       if (failure instanceof ApiError && failure.code === 404) return;
       setError(failure instanceof Error ? failure : new Error(String(failure)));
       throw failure;

@@ -18,8 +18,8 @@ export function ObjectsBanner() {
   if (health.state === 'current' && lists.length === 0) return null;
   // Without a timestamp from the health check, the age is unknown. The history service's timestamp could be
   // too recent, because apiservers keep reporting to it after they lose etcd.
-  const isUnknown = health.state === 'cached' && health.asOfMs === undefined;
-  const timestampsMs = isUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
+  const isAgeUnknown = health.state === 'cached' && health.asOfMs === undefined;
+  const timestampsMs = isAgeUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
   const ageMs = timestampsMs.length === 0 ? undefined : nowMs.value - Math.min(...timestampsMs);
   if (ageMs !== undefined && ageMs < gracePeriodMs) return null;
   return (

@@ -1,10 +1,10 @@
 import './objects.css';
 import { route, segments } from '../router.js';
 import { kinds, useKinds } from './discovery.js';
-import { ListView, NoKind } from './list-view.js';
+import { ListView, UnknownKind } from './list-view.js';
 import { findKind, kindKey } from './model/kinds.js';
 import { ObjectView } from './object-view.js';
-import { namespaceOf } from './places.js';
+import { parseNamespaceSegment } from './places.js';
 
 /**
  * Routes `/objects/KIND` to a list and `/objects/KIND/NAMESPACE/NAME` to one object. Cluster-scoped objects
@@ -14,8 +14,8 @@ export default function ObjectsView() {
   useKinds();
   const [kindName = 'pods', namespace, name] = segments(route.value.path, '/objects');
   const kind = findKind(kinds.value ?? [], kindName);
-  if (kind === undefined) return <NoKind kindName={kindName} />;
+  if (kind === undefined) return <UnknownKind kindName={kindName} />;
   if (namespace === undefined || name === undefined) return <ListView key={kindKey(kind)} kind={kind} />;
-  const objectName = { namespace: namespaceOf(namespace), name };
+  const objectName = { namespace: parseNamespaceSegment(namespace), name };
   return <ObjectView key={`${kindKey(kind)}/${namespace}/${name}`} kind={kind} {...objectName} />;
 }

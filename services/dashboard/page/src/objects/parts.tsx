@@ -223,7 +223,7 @@ export function Tabs(props: {
   readonly onChange: (id: string) => void;
 }) {
   const tabListRef = useRef<HTMLDivElement>(null);
-  const move = (event: KeyboardEvent) => {
+  const onArrowKey = (event: KeyboardEvent) => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0;
     if (step === 0) return;
     event.preventDefault();
@@ -234,7 +234,7 @@ export function Tabs(props: {
     tabListRef.current?.querySelector<HTMLElement>(`[data-tab="${nextTab.id}"]`)?.focus();
   };
   return (
-    <div class="o-tabs" role="tablist" aria-label={props.label} ref={tabListRef} onKeyDown={move}>
+    <div class="o-tabs" role="tablist" aria-label={props.label} ref={tabListRef} onKeyDown={onArrowKey}>
       {props.tabs.map(({ id, title }) => (
         <button
           type="button"

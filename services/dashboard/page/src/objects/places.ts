@@ -28,6 +28,6 @@ export function podLink(namespace: string, name: string, tab?: string): string {
   return objectLink({ group: '', resource: 'pods' }, namespace, name, tab);
 }
 
-export function namespaceOf(segment: string): string {
+export function parseNamespaceSegment(segment: string): string {
   return segment === clusterScopeSegment ? '' : segment;
 }

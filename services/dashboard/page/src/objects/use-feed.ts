@@ -7,15 +7,15 @@ import { Feed, type FeedOptions } from './feed.js';
  */
 export function useFeed<Item extends { readonly key: string }>(
   key: string | undefined,
-  options: () => FeedOptions<Item>,
+  getOptions: () => FeedOptions<Item>,
 ): Feed<Item> | undefined {
   const [feed, setFeed] = useState<Feed<Item> | undefined>(undefined);
   useEffect(() => {
     if (key === undefined) return;
-    const opened = new Feed(options());
-    setFeed(opened);
+    const newFeed = new Feed(getOptions());
+    setFeed(newFeed);
     return () => {
-      opened.close();
+      newFeed.close();
       setFeed(undefined);
     };
   }, [key]);

@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nowMs } from './clock.js';
-import { type Column, cellText, type Order, type Row } from './model/table.js';
+import { type Column, cellText, type SortOrder, type Row } from './model/table.js';
 
 /** All rows have the same height, so the position of a row can be computed from its index. */
 const rowPixels = 32;
-const overscan = 8;
+const overscanRows = 8;
 /** The number of rows that determine the width of the columns. */
 const sampleRows = 300;
 const charactersMin = 5;
@@ -14,8 +14,8 @@ export interface VirtualTableProps {
   readonly label: string;
   readonly columns: readonly Column[];
   readonly rows: readonly Row[];
-  readonly order: Order;
-  readonly onOrder: (order: Order) => void;
+  readonly order: SortOrder;
+  readonly onSort: (order: SortOrder) => void;
   readonly linkOf: (row: Row) => string;
 }
 
@@ -24,7 +24,7 @@ export interface VirtualTableProps {
  * a grid: the table has the focus, arrow keys, Page Up and Down, Home and End move the active row, and Enter
  * opens it.
  */
-export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: VirtualTableProps) {
+export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: VirtualTableProps) {
   const bodyRef = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 600 });
   const [activeKey, setActive] = useState('');
@@ -37,8 +37,8 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
     observer.observe(element);
     return () => observer.disconnect();
   }, []);
-  const firstIndex = Math.max(0, Math.floor(view.top / rowPixels) - overscan);
-  const endIndex = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscan);
+  const firstIndex = Math.max(0, Math.floor(view.top / rowPixels) - overscanRows);
+  const endIndex = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscanRows);
   const now = nowMs.value;
   const template = useTemplate(columns, rows, now);
   const activeIndex = rows.findIndex(({ key }) => key === activeKey);
@@ -71,7 +71,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
     >
       <div class="o-grid-head" role="row" aria-rowindex={1} style={{ gridTemplateColumns: template }}>
         {columns.map((column, index) => (
-          <HeadCell key={column.name} column={column} index={index} order={order} onOrder={onOrder} />
+          <HeadCell key={column.name} column={column} index={index} order={order} onSort={onSort} />
         ))}
       </div>
       <div
@@ -147,8 +147,8 @@ function GridRow(props: {
 function HeadCell(props: {
   readonly column: Column;
   readonly index: number;
-  readonly order: Order;
-  readonly onOrder: (order: Order) => void;
+  readonly order: SortOrder;
+  readonly onSort: (order: SortOrder) => void;
 }) {
   const { column, index, order } = props;
   const isSorted = order.column === index;
@@ -158,7 +158,7 @@ function HeadCell(props: {
         type="button"
         title={column.description}
         class={isSorted ? 'o-sorted' : ''}
-        onClick={() => props.onOrder({ column: index, descending: isSorted && !order.descending })}
+        onClick={() => props.onSort({ column: index, descending: isSorted && !order.descending })}
       >
         {column.name}
         <span aria-hidden="true">{isSorted ? (order.descending ? '↓' : '↑') : ''}</span>
@@ -168,7 +168,7 @@ function HeadCell(props: {
 }
 
 function rowIndexAfterKey(key: string, index: number, count: number, page: number): number | undefined {
-  const moves: Readonly<Record<string, number>> = {
+  const indexByKey: Readonly<Record<string, number>> = {
     ArrowDown: index + 1,
     ArrowUp: index - 1,
     PageDown: index + page,
@@ -176,7 +176,7 @@ function rowIndexAfterKey(key: string, index: number, count: number, page: numbe
     Home: 0,
     End: count - 1,
   };
-  const nextIndex = moves[key];
+  const nextIndex = indexByKey[key];
   return nextIndex === undefined || count === 0 ? undefined : Math.max(0, Math.min(count - 1, nextIndex));
 }
 
@@ -200,12 +200,12 @@ function cellClass(column: Column, text: string): string {
  */
 function useTemplate(columns: readonly Column[], rows: readonly Row[], now: number): string {
   const cache = useRef({ columns, rows: -1, template: '' });
-  const isGrown = rows.length > 2 * cache.current.rows;
-  if (cache.current.columns !== columns || cache.current.rows <= 0 || isGrown) {
+  const hasDoubled = rows.length > 2 * cache.current.rows;
+  if (cache.current.columns !== columns || cache.current.rows <= 0 || hasDoubled) {
     const sample = rows.slice(0, sampleRows);
     const widths = columns.map((column, index) =>
       sample.reduce(
-        (most, row) => Math.max(most, cellText(row, column, index, now).length),
+        (longest, row) => Math.max(longest, cellText(row, column, index, now).length),
         column.name.length + 2,
       ),
     );

@@ -137,7 +137,7 @@ function Decisions({ pod }: { readonly pod: string }) {
           decide now.
         </Notice>
       ) : (
-        <DecisionCard decision={shownDecision} isQuestion={dryRunDecision !== undefined} />
+        <DecisionCard decision={shownDecision} isDryRun={dryRunDecision !== undefined} />
       )}
     </>
   );
@@ -185,22 +185,22 @@ async function callLeader(schedulers: readonly string[], method: string, params:
 
 function DecisionCard({
   decision,
-  isQuestion,
+  isDryRun,
 }: {
   readonly decision: Decision;
   /** Whether the decision is a dry run. */
-  readonly isQuestion: boolean;
+  readonly isDryRun: boolean;
 }) {
-  const { node, outcome, nominatedNode, message, feasible, looked, nodes, attempt, profile, tookMs, timeMs } =
+  const { node, outcome, nominatedNode, message, feasible, looked: evaluatedCount, nodes, attempt, profile, tookMs, timeMs } =
     decision;
-  const title = placementText(outcome === 'scheduled' ? node : undefined, isQuestion);
-  const when = isQuestion ? 'now' : `attempt ${attempt} at ${clockText(timeMs).slice(0, 8)}`;
+  const title = placementText(outcome === 'scheduled' ? node : undefined, isDryRun);
+  const when = isDryRun ? 'now' : `attempt ${attempt} at ${clockText(timeMs).slice(0, 8)}`;
   return (
     <>
       <div class={`o-verdict o-verdict-${outcome === 'scheduled' ? 'good' : 'bad'}`} role="status">
         <strong>{title}</strong>
         <span>
-          {when}, {profile}, {tookMs.toFixed(2)} ms. {feasible} of {looked} checked nodes were feasible; the
+          {when}, {profile}, {tookMs.toFixed(2)} ms. {feasible} of {evaluatedCount} checked nodes were feasible; the
           cluster has {nodes}.
         </span>
         {message === '' ? null : <p>{message}</p>}
@@ -255,7 +255,7 @@ function Matrix({ decision }: { readonly decision: Decision }) {
                   <th scope="row">
                     {row.node}
                     {row.isChosen ? <span class="badge badge-good"> chosen</span> : null}
-                    {row.nominated ? <span class="badge badge-warn"> nominated</span> : null}
+                    {row.isNominated ? <span class="badge badge-warn"> nominated</span> : null}
                   </th>
                   <td class="number o-total">{row.total ?? ''}</td>
                   {columns.map(({ plugin }, index) => (

@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { messageOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { json, list, sampledTraceparent } from '../api.js';
+import { requestJson, list, sampledTraceparent } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
@@ -27,7 +27,7 @@ export function WorkloadActions(props: {
   const [traceId, setTraceId] = useState('');
   const send = async (patch: Patch, subresource = '') => {
     const trace = sampledTraceparent();
-    await json(`${pathOfWorkload(workload)}${subresource}`, {
+    await requestJson(`${pathOfWorkload(workload)}${subresource}`, {
       method: 'PATCH',
       body: patch.body,
       contentType: patch.type,
@@ -213,10 +213,10 @@ function UndoDialog(props: {
 async function readRevisions({ kind, namespace, uid }: Workload): Promise<Revision[]> {
   const resource = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
   const { items } = await list(`/apis/apps/v1/namespaces/${namespace}/${resource}`);
-  const owned = items.filter(
+  const ownedItems = items.filter(
     ({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid) === true,
   );
-  const revisions = owned.map((item) => {
+  const revisions = ownedItems.map((item) => {
     const annotation = item.metadata.annotations?.['deployment.kubernetes.io/revision'];
     const number = Number(kind === 'Deployment' ? annotation : item.revision) || 0;
     const workloadSpec = kind === 'Deployment' ? item.spec : isObject(item.data) ? item.data.spec : undefined;

@@ -54,7 +54,7 @@ export default function WorkloadsView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {isReady ? (
-        <WorkloadList feeds={feeds} pods={pods} replicaSets={replicaSets} searchText={searchText} ofAll={namespace === ''} />
+        <WorkloadList feeds={feeds} pods={pods} replicaSets={replicaSets} searchText={searchText} showsAllNamespaces={namespace === ''} />
       ) : (
         <Spinner subject="workloads" />
       )}
@@ -68,9 +68,9 @@ function WorkloadList(props: {
   readonly replicaSets: Feed<ReplicaSetCard>;
   readonly searchText: string;
   /** Whether workloads of all namespaces are shown. */
-  readonly ofAll: boolean;
+  readonly showsAllNamespaces: boolean;
 }) {
-  const { feeds, pods, replicaSets, searchText, ofAll } = props;
+  const { feeds, pods, replicaSets, searchText, showsAllNamespaces } = props;
   const versions = [...feeds, replicaSets].map(({ version }) => version.value).join();
   const podVersion = pods.version.value;
   const byOwner = useMemo(() => podsByOwner(pods.items.items()), [pods, podVersion]);
@@ -110,7 +110,7 @@ function WorkloadList(props: {
             key={workload.key}
             workload={workload}
             byOwner={byOwner}
-            ofAll={ofAll}
+            showsAllNamespaces={showsAllNamespaces}
             replicaSets={replicaSets.items.items()}
           />
         ))}
@@ -121,8 +121,8 @@ function WorkloadList(props: {
 
 /** Sorts the users' namespaces before those of the system. */
 function byNamespaceAndName(a: Workload, b: Workload): number {
-  const order = ({ namespace }: Workload) => `${systemNamespaces.has(namespace) ? 1 : 0}${namespace}`;
-  if (order(a) !== order(b)) return order(a) < order(b) ? -1 : 1;
+  const sortKeyOf = ({ namespace }: Workload) => `${systemNamespaces.has(namespace) ? 1 : 0}${namespace}`;
+  if (sortKeyOf(a) !== sortKeyOf(b)) return sortKeyOf(a) < sortKeyOf(b) ? -1 : 1;
   return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;
 }
 
@@ -130,9 +130,9 @@ function WorkloadCard(props: {
   readonly workload: Workload;
   readonly replicaSets: readonly ReplicaSetCard[];
   readonly byOwner: ReadonlyMap<string, readonly PodCell[]>;
-  readonly ofAll: boolean;
+  readonly showsAllNamespaces: boolean;
 }) {
-  const { workload, replicaSets, byOwner, ofAll } = props;
+  const { workload, replicaSets, byOwner, showsAllNamespaces } = props;
   const progress = progressOf(workload);
   const groups = revisionGroups(workload, replicaSets, byOwner);
   const { kind, namespace, name, createdMs } = workload;
@@ -147,7 +147,7 @@ function WorkloadCard(props: {
         </h2>
         <span class="muted">
           {kind}
-          {ofAll ? ` in ${namespace}` : ''}, <Age since={createdMs} />
+          {showsAllNamespaces ? ` in ${namespace}` : ''}, <Age since={createdMs} />
         </span>
         <span class="spacer" />
         <WorkloadActions workload={workload} replicaSets={replicaSets} />
@@ -155,10 +155,10 @@ function WorkloadCard(props: {
       <ProgressLine kind={kind} progress={progress} />
       <div class="o-revisions">
         {groups.map((group) => (
-          <section key={group.key} class={`o-revision${group.newest ? ' o-newest' : ''}`}>
+          <section key={group.key} class={`o-revision${group.isNewest ? ' o-newest' : ''}`}>
             <h3>
               {group.title}
-              {group.newest && groups.length > 1 ? <span class="badge badge-accent">new</span> : null}
+              {group.isNewest && groups.length > 1 ? <span class="badge badge-accent">new</span> : null}
               <span class="muted number">
                 {group.pods.filter(({ tone }) => tone === 'ready' || tone === 'done').length}
                 {group.desired === undefined ? '' : ` of ${group.desired}`}

@@ -42,15 +42,15 @@ export function openWorker(
   const options = { name, extendedLifetime: true };
   const worker = workersOutliveReloads ? new SharedWorker(url, options) : new Worker(url);
   const port = worker instanceof Worker ? worker : worker.port;
-  const opened: ClusterWorker = {
+  const handle: ClusterWorker = {
     name,
     post: (message) => port.postMessage(message),
-    terminate: () => opened.post({ type: 'end' }),
+    terminate: () => handle.post({ type: 'end' }),
   };
-  port.onmessage = ({ data }: MessageEvent<FromWorker>) => receive(data, opened);
+  port.onmessage = ({ data }: MessageEvent<FromWorker>) => receive(data, handle);
   worker.onerror = (event: ErrorEvent) => {
     const message = `The cluster in this tab has failed: ${event.message ?? 'its code could not be loaded'}`;
-    receive({ type: 'phase', phase: { type: 'failed', message } }, opened);
+    receive({ type: 'phase', phase: { type: 'failed', message } }, handle);
   };
-  return opened;
+  return handle;
 }

@@ -11,7 +11,7 @@ import type { Handover } from './workers.js';
  */
 const storageKey = `kubelab-moment:${location.pathname}`;
 const handoverKey = `kubelab-workers:${location.pathname}`;
-let isLeaving = false;
+let isStartingOver = false;
 
 /**
  * Chooses the initial state: the moment or seed in the URL, else the state saved before a reload, else a new
@@ -30,10 +30,10 @@ export function chooseInitialState(): {
   if (moment !== null) return { initialState: { moment, paused: true, speed: 1 } };
   const seed = query.get('seed') ?? '';
   if (/^\d{1,9}$/.test(seed)) return { initialState: { seed: Number(seed) } };
-  return { initialState: stored<InitialState>(storageKey) ?? newCluster(), handover };
+  return { initialState: stored<InitialState>(storageKey) ?? randomInitialState(), handover };
 }
 
-function newCluster(): InitialState {
+function randomInitialState(): InitialState {
   return { seed: Math.floor(Math.random() * 1e6) };
 }
 
@@ -48,14 +48,14 @@ export function saveHandover(handover: Handover): void {
 
 /** Loads the page again, with a new cluster. */
 export function startOver(): void {
-  save(newCluster());
-  isLeaving = true;
+  save(randomInitialState());
+  isStartingOver = true;
   history.replaceState(null, '', '#');
   location.reload();
 }
 
 function store(key: string, value: object): void {
-  if (!isLeaving) ignoreStorageErrors(() => sessionStorage.setItem(key, JSON.stringify(value)));
+  if (!isStartingOver) ignoreStorageErrors(() => sessionStorage.setItem(key, JSON.stringify(value)));
 }
 
 function stored<Value>(key: string): Value | undefined {

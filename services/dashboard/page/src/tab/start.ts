@@ -25,21 +25,21 @@ export function startTab(buildHash: string): Promise<void> {
   const site = loadSite(buildHash).catch((error: unknown) =>
     markFailed(`The labs could not be loaded: ${String(error)}`),
   );
-  const withSite = (send: (loaded: Site) => void) => void site.then((loaded) => loaded && send(loaded));
+  const withSite = (send: (loadedSite: Site) => void) => void site.then((loadedSite) => loadedSite && send(loadedSite));
   const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
   const listener = (message: FromWorker) => {
     receive(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
     // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
     const spareTimesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
-    withSite((loaded) => workers.trail(loaded, message.moment, spareTimesMs));
+    withSite((loadedSite) => workers.trail(loadedSite, message.moment, spareTimesMs));
   };
   const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
   // both.
   const reportVisibility = () => void Promise.allSettled([transport.remote('setHidden')(document.hidden)]);
   const startCluster = (initialState: InitialState) =>
-    withSite((loaded) => workers.active.post({ type: 'begin', site: loaded, beginning: initialState }));
+    withSite((loadedSite) => workers.active.post({ type: 'begin', site: loadedSite, beginning: initialState }));
   const rewind = async (toMs: number) => {
     const moment = await transport.remote('moment')(toMs);
     workers.rewind(toMs);
@@ -118,7 +118,7 @@ function receive(transport: WorkerTransport, message: FromWorker): void {
 }
 
 function tabOf(transport: WorkerTransport, rewind: Tab['rewind']): Tab {
-  const moment = transport.remote('moment');
+  const encodeMoment = transport.remote('moment');
   return {
     phase,
     time,
@@ -139,7 +139,7 @@ function tabOf(transport: WorkerTransport, rewind: Tab['rewind']): Tab {
     saveFile: transport.remote('saveFile'),
     openStreams: transport.remote('openStreams'),
     followShell: (listener) => transcript.subscribe(listener),
-    link: async () => urlOf(await moment()),
+    createShareLink: async () => urlOf(await encodeMoment()),
     rewind,
     startOver,
   };

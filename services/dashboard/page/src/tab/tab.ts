@@ -12,7 +12,7 @@ export interface Tab extends TabCalls {
   /**
    * Returns a shareable URL that replays the cluster to the current time and opens the current view, paused.
    */
-  link(): Promise<string>;
+  createShareLink(): Promise<string>;
   /** Rewinds the cluster to `toMs` and pauses it. Discards the user's inputs at and after that time. */
   rewind(toMs: number): Promise<void>;
   /** Reloads the page with a new cluster. */

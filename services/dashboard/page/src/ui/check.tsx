@@ -2,14 +2,14 @@ import './check.css';
 
 export function Checkbox(props: {
   readonly label: string;
-  readonly isOn: boolean;
+  readonly checked: boolean;
   readonly onChange: (isOn: boolean) => void;
 }) {
   return (
     <label class="check">
       <input
         type="checkbox"
-        checked={props.isOn}
+        checked={props.checked}
         onChange={(event) => props.onChange(event.currentTarget.checked)}
       />{' '}
       {props.label}

@@ -1,9 +1,9 @@
 import { signal } from '@preact/signals';
 
-const narrow = matchMedia('(max-width: 500px)');
+const narrowScreenQuery = matchMedia('(max-width: 500px)');
 
-export const isPhone = signal(narrow.matches);
+export const isPhone = signal(narrowScreenQuery.matches);
 
-narrow.addEventListener('change', () => {
-  isPhone.value = narrow.matches;
+narrowScreenQuery.addEventListener('change', () => {
+  isPhone.value = narrowScreenQuery.matches;
 });

@@ -2,7 +2,7 @@ import { type UsageResponse, usageMetrics } from '@kubelab/history/usage';
 import { type Signal, useSignalEffect } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type uPlot from 'uplot';
-import { momentText } from '../logs/times.js';
+import { formatLogTime } from '../logs/times.js';
 import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
 import type { Period } from './model/address.js';
@@ -64,7 +64,7 @@ export function ChartCard(props: Props) {
         <div class="g-over" aria-hidden="true">
           {marks.map(({ kind, fromMs, toMs, text, href }) => (
             <span key={href} class={`g-mark g-${kind}`} style={markStyle({ fromMs, toMs })}>
-              <a href={href} title={`${momentText(fromMs)} ${text}`} tabIndex={-1}>
+              <a href={href} title={`${formatLogTime(fromMs)} ${text}`} tabIndex={-1}>
                 <span class="visually-hidden">{text}</span>
               </a>
             </span>
@@ -80,19 +80,19 @@ function usePlot(props: Props) {
   const { chart, response, cursor, highlightedSeries } = props;
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
-  const latest = useRef(props);
-  latest.current = props;
+  const latestProps = useRef(props);
+  latestProps.current = props;
   const { width } = useSize(element);
   useEffect(() => {
     if (element.current === null || width === 0) return;
     const newPlot = createPlot(element.current, {
       chart,
       width,
-      getResponse: () => latest.current.response,
-      onPoint: (timeMs) => {
+      getResponse: () => latestProps.current.response,
+      onHover: (timeMs) => {
         cursor.value = timeMs === undefined ? undefined : { timeMs, metric: chart.metric };
       },
-      onSelect: (period) => latest.current.onSelect(period),
+      onSelect: (period) => latestProps.current.onSelect(period),
     });
     plot.current = newPlot;
     return () => {
@@ -103,7 +103,7 @@ function usePlot(props: Props) {
   useEffect(() => plot.current?.setData(toPlotData(chart, response)), [response]);
   useSignalEffect(() => {
     const series = highlightedSeries.value;
-    const index = latest.current.chart.lines.findIndex((line) => line.series === series);
+    const index = latestProps.current.chart.lines.findIndex((line) => line.series === series);
     plot.current?.setSeries(index < 0 ? null : index + 1, { focus: true });
   });
   return element;
@@ -118,7 +118,7 @@ function summaryOf(chart: Chart, response: UsageResponse): string {
   });
   const [peak] = peaks.sort((a, b) => b.value - a.value);
   if (peak === undefined) return title;
-  return `${title}. Highest: ${peak.label}, ${valueText(unit, peak.value)}, at ${momentText(peak.timeMs)}`;
+  return `${title}. Highest: ${peak.label}, ${valueText(unit, peak.value)}, at ${formatLogTime(peak.timeMs)}`;
 }
 
 /** The highest value at the cursor. */
@@ -144,7 +144,7 @@ function CursorLine({ chart, response, cursor }: Props) {
       <span class="g-cursor" style={{ left: `${percent}%` }} />
       {cursor.value.metric === chart.metric ? (
         <div class={`g-values ${percent > 50 ? 'g-values-left' : 'g-values-right'}`}>
-          <strong>{momentText(timeMs)}</strong>
+          <strong>{formatLogTime(timeMs)}</strong>
           {values.length === 0 ? <p>No sample</p> : null}
           {values.slice(0, tooltipValuesMax).map(({ line, value }) => (
             <p key={line.series}>
@@ -189,7 +189,7 @@ function CursorSlider({ chart, response, cursor, label }: Props & { readonly lab
       aria-valuemin={0}
       aria-valuemax={lastPoint}
       aria-valuenow={point}
-      aria-valuetext={`${momentText(timeOf(point))}: ${values.join(', ') || 'no sample'}`}
+      aria-valuetext={`${formatLogTime(timeOf(point))}: ${values.join(', ') || 'no sample'}`}
       onKeyDown={onKeyDown}
     />
   );

@@ -6,7 +6,7 @@ import { navigate, route, setQuery } from '../router.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
 import {
-  linkWith,
+  usageLink,
   periodChanges,
   periodLengths,
   periodOf,
@@ -24,7 +24,7 @@ const titles = { nodes: 'Nodes', pods: 'Pods', components: 'Components' } as con
  * The label and symbol of each button, and how far it shifts the period's start and end, as fractions of the
  * period's length.
  */
-const moves = [
+const periodButtons = [
   ['Earlier', '‹', [-0.5, -0.5]],
   ['Zoom out', '−', [-0.5, 0.5]],
   ['Zoom in', '+', [0.25, -0.25]],
@@ -44,7 +44,7 @@ const rankings = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
 
 /** Applies the changes to the URL as a new browser history entry, so that Back undoes a zoom. */
 export function visit(changes: QueryChanges): void {
-  navigate(linkWith(route.peek().query, changes));
+  navigate(usageLink(route.peek().query, changes));
 }
 
 export function Scopes({ viewState }: Props) {
@@ -66,7 +66,7 @@ export function Scopes({ viewState }: Props) {
 }
 
 export function Periods({ viewState }: Props) {
-  const isLatest = viewState.sinceMs === undefined && viewState.untilMs === undefined;
+  const isPresetPeriod = viewState.sinceMs === undefined && viewState.untilMs === undefined;
   return (
     <>
       <fieldset class="segments" aria-label="Show the last">
@@ -74,7 +74,7 @@ export function Periods({ viewState }: Props) {
           <button
             type="button"
             key={preset}
-            aria-pressed={isLatest && viewState.last === preset}
+            aria-pressed={isPresetPeriod && viewState.last === preset}
             onClick={() => visit({ last: preset, sinceMs: undefined, untilMs: undefined })}
           >
             {preset.replace('m', 'min').replace(/\d+/, '$& ')}
@@ -82,7 +82,7 @@ export function Periods({ viewState }: Props) {
         ))}
       </fieldset>
       <fieldset class="segments g-moves" aria-label="Move the period">
-        {moves.map(([label, sign, shifts]) => (
+        {periodButtons.map(([label, sign, shifts]) => (
           <button
             type="button"
             key={label}

@@ -33,13 +33,13 @@ export interface PlotOptions {
   /** Returns the latest response. */
   readonly getResponse: () => UsageResponse;
   /** Called with the time under the pointer, or with undefined when the pointer leaves the chart. */
-  readonly onPoint: (timeMs: number | undefined) => void;
+  readonly onHover: (timeMs: number | undefined) => void;
   readonly onSelect: (period: Period) => void;
 }
 
 /** Draws the lines and the axes. A canvas cannot use CSS variables, so a new theme needs a new plot. */
 export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
-  const { chart, width, getResponse, onPoint, onSelect } = options;
+  const { chart, width, getResponse, onHover, onSelect } = options;
   const style = getComputedStyle(element);
   const variable = (name: string) => style.getPropertyValue(name).trim();
   const metric = usageMetrics[chart.metric];
@@ -100,9 +100,9 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
     toPlotData(chart, getResponse()),
     element,
   );
-  plot.over.addEventListener('pointermove', ({ offsetX }) => onPoint(timeAt(plot, offsetX)));
-  plot.over.addEventListener('pointerdown', ({ offsetX }) => onPoint(timeAt(plot, offsetX)));
-  plot.over.addEventListener('mouseleave', () => onPoint(undefined));
+  plot.over.addEventListener('pointermove', ({ offsetX }) => onHover(timeAt(plot, offsetX)));
+  plot.over.addEventListener('pointerdown', ({ offsetX }) => onHover(timeAt(plot, offsetX)));
+  plot.over.addEventListener('mouseleave', () => onHover(undefined));
   return plot;
 }
 

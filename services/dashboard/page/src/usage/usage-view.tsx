@@ -2,12 +2,12 @@ import { type Signal, useSignal } from '@preact/signals';
 import './usage.css';
 import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
-import { momentText } from '../logs/times.js';
+import { formatLogTime } from '../logs/times.js';
 import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
 import { Filters, Periods, Scopes, visit } from './controls.js';
-import { drillDown, linkWith, parseUsageViewState, periodChanges } from './model/address.js';
+import { drillDown, usageLink, parseUsageViewState, periodChanges } from './model/address.js';
 import { buildCharts, labelsOf } from './model/charts.js';
 import { timeRangeOf, swatchOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';
@@ -44,7 +44,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
   const charts = buildCharts(response, viewState);
   const { sinceMs, untilMs } = timeRangeOf(response);
   const stepText = response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
-  const period = `${momentText(sinceMs)} to ${momentText(untilMs)}`;
+  const period = `${formatLogTime(sinceMs)} to ${formatLogTime(untilMs)}`;
   if (charts.length === 0)
     return (
       <Notice title="There are no samples">
@@ -70,7 +70,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
       <p class="muted g-note">
         {period}, a point every {stepText}. Drag across a chart to zoom. The arrow keys move the cursor.
       </p>
-      <Marks usage={usage} />
+      <MarkerList usage={usage} />
     </>
   );
 }
@@ -86,7 +86,7 @@ function Legend(props: { readonly usage: Usage; readonly highlightedSeries: Sign
       {response.series.map((series, seriesIndex) => (
         <li key={labels[seriesIndex]}>
           <a
-            href={linkWith(route.value.query, drillDown(viewState, series))}
+            href={usageLink(route.value.query, drillDown(viewState, series))}
             onMouseEnter={highlight(seriesIndex)}
             onFocus={highlight(seriesIndex)}
             onMouseLeave={highlight(undefined)}
@@ -109,17 +109,17 @@ function Legend(props: { readonly usage: Usage; readonly highlightedSeries: Sign
   );
 }
 
-function Marks({ usage: { marks, marksProblem } }: { readonly usage: Usage }) {
-  if (marks.length === 0 && marksProblem === '') return null;
+function MarkerList({ usage: { marks, marksError } }: { readonly usage: Usage }) {
+  if (marks.length === 0 && marksError === '') return null;
   return (
     <section class="g-marks">
       <h2>Incidents and rollouts</h2>
-      {marksProblem === '' ? null : <p class="muted">Some are missing: {marksProblem}</p>}
+      {marksError === '' ? null : <p class="muted">Some are missing: {marksError}</p>}
       <ol>
         {marks.map(({ kind, fromMs, text, href }) => (
           <li key={href}>
             <span class={`dot ${kind === 'incident' ? 'dot-bad' : 'dot-accent'}`} />
-            <span class="muted number">{momentText(fromMs)}</span>
+            <span class="muted number">{formatLogTime(fromMs)}</span>
             <a href={href}>{text}</a>
           </li>
         ))}

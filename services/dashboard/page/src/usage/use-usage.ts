@@ -9,7 +9,7 @@ import { poll } from '../objects/clock.js';
 import { queryHistory } from '../past.js';
 import { session } from '../session.js';
 import { periodLengths, periodOf, queryOf, type UsageViewState } from './model/address.js';
-import { type Mark, marksOf } from './model/charts.js';
+import { type Mark, buildMarks } from './model/charts.js';
 
 const slowRefreshMs = 60_000;
 
@@ -19,7 +19,7 @@ export interface Usage {
   readonly response: UsageResponse;
   readonly marks: readonly Mark[];
   /** The error from loading the incident and rollout markers, or ''. */
-  readonly marksProblem: string;
+  readonly marksError: string;
 }
 
 function asRequestError(error: unknown): ApiError | TypeError {
@@ -27,22 +27,22 @@ function asRequestError(error: unknown): ApiError | TypeError {
   throw error;
 }
 
-async function load(viewState: UsageViewState, signal: AbortSignal): Promise<Usage> {
+async function loadUsage(viewState: UsageViewState, signal: AbortSignal): Promise<Usage> {
   const period = periodOf(viewState, clusterNowMs());
   const namespace = (viewState.scope === 'pods' && viewState.namespace) || undefined;
-  let marksProblem = '';
-  const noteMarksProblem = (error: unknown) => {
-    if (!signal.aborted) marksProblem = asRequestError(error).message;
+  let marksError = '';
+  const recordMarksError = (error: unknown) => {
+    if (!signal.aborted) marksError = asRequestError(error).message;
   };
   const [response, incidents, rollouts] = await Promise.all([
     queryHistory<UsageResponse>('usage', { ...queryOf(viewState), ...period }, signal),
     session.peek()?.operator
-      ? queryHistory<IncidentList>('incidents', period, signal).catch(noteMarksProblem)
+      ? queryHistory<IncidentList>('incidents', period, signal).catch(recordMarksError)
       : undefined,
-    queryHistory<RolloutList>('rollouts', { namespace, ...period }, signal).catch(noteMarksProblem),
+    queryHistory<RolloutList>('rollouts', { namespace, ...period }, signal).catch(recordMarksError),
   ]);
-  const marks = marksOf(incidents?.incidents ?? [], rollouts?.rollouts ?? [], period);
-  return { viewState, response, marks, marksProblem };
+  const marks = buildMarks(incidents?.incidents ?? [], rollouts?.rollouts ?? [], period);
+  return { viewState, response, marks, marksError };
 }
 
 /**
@@ -59,7 +59,7 @@ export function useUsage(viewState: UsageViewState): {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        usage.value = await load(viewState, unmounted.signal);
+        usage.value = await loadUsage(viewState, unmounted.signal);
         error.value = undefined;
       } catch (failure) {
         if (unmounted.signal.aborted) return;

@@ -15,8 +15,8 @@ export function CodeField(props: {
     if (shiftKey || isComposing) return;
     if ((ctrlKey || metaKey) && key === 's') props.save();
     else if (key === 'Escape') document.getElementById('main')?.focus();
-    else if (key === 'Tab' && field.selectionStart === field.selectionEnd) insert('  ');
-    else if (key === 'Enter') insert(`\n${nextLineIndent(field.value.slice(0, field.selectionStart))}`);
+    else if (key === 'Tab' && field.selectionStart === field.selectionEnd) insertAtCursor('  ');
+    else if (key === 'Enter') insertAtCursor(`\n${nextLineIndent(field.value.slice(0, field.selectionStart))}`);
     else return;
     event.preventDefault();
   };
@@ -47,7 +47,7 @@ export function CodeField(props: {
 }
 
 /** Inserts text at the cursor. Unlike assigning the field's value, execCommand can be undone with Ctrl+Z. */
-function insert(text: string): void {
+function insertAtCursor(text: string): void {
   document.execCommand('insertText', false, text);
 }
 

@@ -10,7 +10,7 @@ import { showErrorOnFailure, getCluster } from './state.js';
 
 const dialogs = {
   rewind: { title: 'Rewind', Content: Rewind },
-  link: { title: 'A link to this moment', Content: Link },
+  link: { title: 'A link to this moment', Content: ShareLink },
   startOver: { title: 'Start over', Content: StartOver },
   about: { title: 'This cluster runs in your browser tab', Content: About },
 };
@@ -41,8 +41,8 @@ export function Dialog() {
 
 function Rewind() {
   const [{ readyAtMs, elapsedMs }] = useState(getCluster().time.peek());
-  const inputs = getCluster().inputs.value;
-  const [toMs, setToMs] = useState(inputs.findLast(({ isFollowUp }) => !isFollowUp)?.atMs ?? readyAtMs);
+  const userActions = getCluster().inputs.value;
+  const [toMs, setToMs] = useState(userActions.findLast(({ isFollowUp }) => !isFollowUp)?.atMs ?? readyAtMs);
   return (
     <>
       <p>Go back and try something else. Choose a time, or the first action to undo.</p>
@@ -57,7 +57,7 @@ function Rewind() {
         onInput={(event) => setToMs(event.currentTarget.valueAsNumber)}
       />
       <ol class="rewind-inputs">
-        {inputs.toReversed().map(({ atMs, label }, index) => (
+        {userActions.toReversed().map(({ atMs, label }, index) => (
           <li key={index}>
             <button type="button" aria-pressed={atMs >= toMs} title={label} onClick={() => setToMs(atMs)}>
               <span class="number muted">{stopwatchText(atMs)}</span> <code>{label}</code>
@@ -72,12 +72,12 @@ function Rewind() {
   );
 }
 
-function Link() {
+function ShareLink() {
   const [url, setUrl] = useState('');
   const [result, setResult] = useState('');
   useEffect(() => {
     const copyLink = async () => {
-      const link = await getCluster().link();
+      const link = await getCluster().createShareLink();
       setUrl(link);
       setResult((await copyText(link)) ? 'The link is copied.' : 'Copy the link from this field.');
     };

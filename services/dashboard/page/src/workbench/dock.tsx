@@ -4,7 +4,7 @@ import './dock.css';
 import { Icon } from '../ui/icon.js';
 import { useKeys } from '../ui/use-keys.js';
 import { Editor } from './editor.js';
-import { MessageFilters, Messages } from './messages.js';
+import { MessageFilters, MessagesPane } from './messages.js';
 import { runningCommand } from './shell.js';
 import { pane, panes, showPane } from './state.js';
 import { Terminal } from './terminal.js';
@@ -12,7 +12,7 @@ import { Terminal } from './terminal.js';
 const paneDefinitions = {
   Terminal: { Content: Terminal, key: 'T', icon: 'm5 7 5 5-5 5m8 0h6' },
   Editor: { Content: Editor, key: 'E', icon: 'M4 20l1-4L16 5l3 3L8 19zM14 7l3 3' },
-  Messages: { Content: Messages, key: 'M', icon: 'M4 6h16v12H4zM4 7l8 6 8-6' },
+  Messages: { Content: MessagesPane, key: 'M', icon: 'M4 6h16v12H4zM4 7l8 6 8-6' },
 };
 
 /**

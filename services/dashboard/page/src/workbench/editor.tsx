@@ -73,16 +73,16 @@ function CommandEditor(props: {
 }
 
 function FileEditor() {
-  const [name = 'hello.yaml', text = exampleManifest, original = exampleManifest] = draft.value;
+  const [name = 'hello.yaml', text = exampleManifest, savedText = exampleManifest] = draft.value;
   const [files, setFiles] = useState<ReadonlyMap<string, string>>(new Map());
-  const load = async () => setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
-  useEffect(() => showErrorOnFailure(load()), []);
+  const loadFiles = async () => setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
+  useEffect(() => showErrorOnFailure(loadFiles()), []);
   const isSaved = files.get(name) === text;
   const save = async () => {
     if (!fileNamePattern.test(name)) throw new Error('A file name may contain only letters, digits and . / - _');
     if (!isSaved) await getCluster().saveFile(name, text);
     draft.value = [name, text, text];
-    await load();
+    await loadFiles();
   };
   const apply = async () => {
     await save();
@@ -90,7 +90,7 @@ function FileEditor() {
   };
   const openSelectedFile = (fileSelect: HTMLSelectElement) => {
     const content = files.get(fileSelect.value) ?? '';
-    if (text === original || confirm(`Discard the changes to ${name}?`))
+    if (text === savedText || confirm(`Discard the changes to ${name}?`))
       draft.value = [fileSelect.value, content, content];
     fileSelect.value = '';
   };
@@ -114,7 +114,7 @@ function FileEditor() {
           spellcheck={false}
           autocapitalize="off"
           value={name}
-          onInput={(event) => (draft.value = [event.currentTarget.value, text, original])}
+          onInput={(event) => (draft.value = [event.currentTarget.value, text, savedText])}
         />
         <button
           type="button"
@@ -136,7 +136,7 @@ function FileEditor() {
       </div>
       <CodeField
         text={text}
-        onText={(newText) => (draft.value = [name, newText, original])}
+        onText={(newText) => (draft.value = [name, newText, savedText])}
         save={() => showErrorOnFailure(save())}
       />
     </>

@@ -36,7 +36,7 @@ export function MessageFilters() {
  * The pane for stepping through a paused cluster's network messages. Explains the next message, lets the user
  * deliver or drop it, and lists earlier messages.
  */
-export function Messages() {
+export function MessagesPane() {
   useCapture();
   const message = nextMessage.value;
   return (
@@ -59,7 +59,7 @@ export function Messages() {
 function NextMessage({ message }: { readonly message: PendingMessage }) {
   const [sentence, rule] = describeMessage(message);
   const isReceiverDown = components.value.some(({ name, state }) => name === message.to && state === 'down');
-  const loss = message.isDatagram
+  const dropHint = message.isDatagram
     ? 'The network loses this message'
     : 'TCP does not lose single messages, so this breaks the connection';
   return (
@@ -72,7 +72,7 @@ function NextMessage({ message }: { readonly message: PendingMessage }) {
         </code>{' '}
         <OpenButton message={message} />
       </div>
-      <button type="button" class="button button-danger" title={`${loss} (D)`} onClick={dropNext}>
+      <button type="button" class="button button-danger" title={`${dropHint} (D)`} onClick={dropNext}>
         Drop it
       </button>
       <button type="button" class="button button-primary" title="Key: N" onClick={stepToNextMessage}>
@@ -109,8 +109,8 @@ function NoMessage() {
   // Reading the signal re-renders this component whenever an etcd member reports its state.
   void raftChanges.value;
   const leader = raftHistory.membersAt(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
-  const isAboutElections = messageFilter.value === 'election' && leader !== undefined;
-  if (isAboutElections && passed.value.some(({ message }) => message.kind.includes('Vote')))
+  const showsElectionHints = messageFilter.value === 'election' && leader !== undefined;
+  if (showsElectionHints && passed.value.some(({ message }) => message.kind.includes('Vote')))
     return (
       <>
         <div class="stepper-words">
@@ -130,10 +130,10 @@ function NoMessage() {
         <strong>{isPaused.value ? 'No matching message is in flight.' : 'The cluster is running.'}</strong>
         <p>
           “Next message” runs the cluster until the next matching message.
-          {isAboutElections ? ' An election begins when the leader fails.' : ''}
+          {showsElectionHints ? ' An election begins when the leader fails.' : ''}
         </p>
       </div>
-      {isAboutElections ? (
+      {showsElectionHints ? (
         <button type="button" class="button" onClick={stepIntoElection}>
           Cause an election
         </button>

@@ -2,7 +2,7 @@
 
 import { computed, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
-import { type CommandRun, isAtPrompt, isEndless, withShellEvent } from './model/transcript.js';
+import { type CommandRun, isAtPrompt, runsUntilInterrupted, withShellEvent } from './model/transcript.js';
 import { showErrorOnFailure, getCluster, showPane, workbenchError } from './state.js';
 
 const historyMax = 200;
@@ -66,7 +66,7 @@ async function startNext(): Promise<void> {
   if (line === undefined || isStarting) return;
   if (runningCommand.value !== undefined) {
     if (isAtPrompt(runningCommand.value)) endInput();
-    else if (isEndless(runningCommand.value.line)) await getCluster().interrupt(runningCommand.value.id);
+    else if (runsUntilInterrupted(runningCommand.value.line)) await getCluster().interrupt(runningCommand.value.id);
     return;
   }
   queued.value = remainingCommands;

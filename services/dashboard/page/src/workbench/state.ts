@@ -16,13 +16,13 @@ export const isPaused = computed(() => getCluster().time.value.paused);
 export const panes = ['Terminal', 'Editor', 'Messages'] as const;
 type Pane = (typeof panes)[number];
 
-const opened = storedList(sessionStorage, 'kubelab-pane');
+const storedPane = storedList(sessionStorage, 'kubelab-pane');
 
 /** The pane that is open below the view. */
-export const pane = computed(() => panes.find((name) => name === opened.value[0]));
+export const pane = computed(() => panes.find((name) => name === storedPane.value[0]));
 
 export function showPane(name: Pane | undefined): void {
-  opened.value = name === undefined ? [] : [name];
+  storedPane.value = name === undefined ? [] : [name];
 }
 
 /** The error of the last failed workbench action, or ''. It is shown below the time bar. */

@@ -2,7 +2,7 @@
 // dropping each message.
 
 import { effect, signal } from '@preact/signals';
-import { inject } from '../live/chaos/chaos.js';
+import { injectFault } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { onRewind } from '../tab/tab.js';
@@ -36,8 +36,8 @@ async function refreshNextMessage(activeFilter: MessageFilter): Promise<void> {
 }
 
 function recordStepped(messages: readonly PendingMessage[], isDropped: boolean): void {
-  const latest = messages.map((message) => ({ message, isDropped })).reverse();
-  passed.value = [...latest, ...passed.value].slice(0, steppedMessagesMax);
+  const newEntries = messages.map((message) => ({ message, isDropped })).reverse();
+  passed.value = [...newEntries, ...passed.value].slice(0, steppedMessagesMax);
 }
 
 /** Skips `work` while another step runs, so that a key that is held down does not pile up steps. */
@@ -75,7 +75,7 @@ export function stepIntoElection(): void {
     messageFilter.value = 'election';
     await getCluster().pause();
     // Not awaited: the response arrives only when the cluster's time advances.
-    showErrorOnFailure(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
+    showErrorOnFailure(injectFault({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
     await refreshNextMessage('election');
     await deliverNext();
   });

@@ -26,10 +26,10 @@ export function Terminal() {
     if (isAtEnd.current) screen.current?.scrollTo({ top: screen.current.scrollHeight });
   });
   const lastRun = transcript.value.at(-1);
-  const outputSinceMs = useMemo(() => performance.now(), [lastRun?.id, lastRun?.output.length === 0]);
+  const outputStartedAtMs = useMemo(() => performance.now(), [lastRun?.id, lastRun?.output.length === 0]);
   useLayoutEffect(() => {
     const container = screen.current;
-    if (container === null || lastRun?.exitCode === undefined || performance.now() - outputSinceMs > burstMs) return;
+    if (container === null || lastRun?.exitCode === undefined || performance.now() - outputStartedAtMs > burstMs) return;
     const lastRunElement = container.querySelector('.transcript-run:last-of-type') ?? container;
     const top = lastRunElement.getBoundingClientRect().top - container.getBoundingClientRect().top;
     if (top >= 0) return;

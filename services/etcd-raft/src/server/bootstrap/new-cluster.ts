@@ -18,7 +18,7 @@ export interface NewClusterOptions {
  * Computes the ids of the cluster and its members. The ids are deterministic, so all initial members agree on
  * them without communicating.
  */
-export function newCluster(config: NewClusterOptions): MemberRecord {
+export function createMemberRecord(config: NewClusterOptions): MemberRecord {
   const token = config.initialClusterToken ?? initialClusterTokenDefault;
   const initialMembers = Object.entries(config.initialCluster).map(([name, address]) => {
     const peerUrls = [urlOf(address)];
@@ -35,11 +35,11 @@ export function newCluster(config: NewClusterOptions): MemberRecord {
 /** The first Raft configuration of a new cluster. Undefined for a member that joins an existing cluster. */
 export function bootstrapOf({ initialMembers }: MemberRecord): Bootstrap | undefined {
   if (initialMembers.length === 0) return undefined;
-  const ordered = [...initialMembers].sort((a, b) => (a.id < b.id ? -1 : 1));
-  const voters = ordered.map(({ id }) => id);
+  const sortedMembers = [...initialMembers].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const voters = sortedMembers.map(({ id }) => id);
   return {
     configuration: { voters, votersOutgoing: [], learners: [] },
-    context: encodeMemberInfo(ordered),
+    context: encodeMemberInfo(sortedMembers),
   };
 }
 

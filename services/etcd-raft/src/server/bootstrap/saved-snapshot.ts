@@ -5,7 +5,7 @@ import { loadState } from '../../bolt/load-state.js';
 import type { MvccStore } from '../../mvcc/mvcc-store.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { claimDataDirectory, readMemberRecord } from './data-directory.js';
-import { bootstrapOf, type NewClusterOptions, newCluster } from './new-cluster.js';
+import { bootstrapOf, type NewClusterOptions, createMemberRecord } from './new-cluster.js';
 
 /** Start of a new cluster's log; see recovery.ts. */
 const firstIndex = 1;
@@ -45,7 +45,7 @@ export async function restoreSnapshot(
     throw new Error(`${name} is not in its initial cluster: add it to --initial-cluster`);
   if ((await readMemberRecord(world, dataDirectory)) !== undefined)
     throw new Error(`data directory ${dataDirectory} has a member in it already: choose another --data-dir`);
-  const record = newCluster(options);
+  const record = createMemberRecord(options);
   const bootstrap = bootstrapOf(record);
   if (bootstrap === undefined) throw new Error('a cluster has at least one member');
   const { bumpRevision = 0, revisionMin = 0 } = options;

@@ -34,7 +34,7 @@ export class UnknownMembers {
   }
 
   /** Looks up an unknown `member` by querying the known members at `addresses`, one lookup at a time. */
-  met(member: MemberId, addresses: readonly Address[]): void {
+  lookUp(member: MemberId, addresses: readonly Address[]): void {
     if (this.#isQuerying) return;
     this.#isQuerying = true;
     void this.#query(member, addresses);

@@ -56,7 +56,7 @@ export interface PeerCalls {
   changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<AppliedEntry>;
 }
 
-const method = {
+const peerMethods = {
   enqueue: 'peer.propose',
   leaseKeepAlive: 'peer.leaseKeepAlive',
   leaseTimeToLive: 'peer.leaseTimeToLive',
@@ -87,17 +87,17 @@ export function peerService(leader: PeerCalls, getClusterView: () => Promise<Clu
       throw new WireError('permissionDenied', text);
     },
     unary: {
-      [method.enqueue]: withWireErrors(async ({ payload }) => encodeAppliedEntry(await leader.enqueue(payload))),
-      [method.leaseKeepAlive]: withWireErrors(async ({ payload }) =>
+      [peerMethods.enqueue]: withWireErrors(async ({ payload }) => encodeAppliedEntry(await leader.enqueue(payload))),
+      [peerMethods.leaseKeepAlive]: withWireErrors(async ({ payload }) =>
         encodeLeaseTtl(await leader.leaseKeepAlive(new ByteReader(payload).bigUint())),
       ),
-      [method.leaseTimeToLive]: withWireErrors(async ({ payload }) =>
+      [peerMethods.leaseTimeToLive]: withWireErrors(async ({ payload }) =>
         encodeLeaseTtl(await leader.leaseTimeToLive(new ByteReader(payload).bigUint())),
       ),
-      [method.changeMembership]: withWireErrors(async ({ head, payload }) =>
+      [peerMethods.changeMembership]: withWireErrors(async ({ head, payload }) =>
         encodeAppliedEntry(await leader.changeMembership(readChanges(head), payload)),
       ),
-      [method.cluster]: withWireErrors(async () => ({ head: await getClusterView(), payload: noBytes })),
+      [peerMethods.cluster]: withWireErrors(async () => ({ head: await getClusterView(), payload: noBytes })),
     },
   };
 }
@@ -149,12 +149,12 @@ export class PeerLinks {
       payload: new ByteWriter(10).bigUint(id).finish(),
     });
     return {
-      enqueue: async (entry) => decodeAppliedEntry(await callPeer(method.enqueue, { head: null, payload: entry })),
-      leaseKeepAlive: async (id) => decodeLeaseTtl(await callPeer(method.leaseKeepAlive, leaseIdMessage(id))),
-      leaseTimeToLive: async (id) => decodeLeaseTtl(await callPeer(method.leaseTimeToLive, leaseIdMessage(id))),
+      enqueue: async (entry) => decodeAppliedEntry(await callPeer(peerMethods.enqueue, { head: null, payload: entry })),
+      leaseKeepAlive: async (id) => decodeLeaseTtl(await callPeer(peerMethods.leaseKeepAlive, leaseIdMessage(id))),
+      leaseTimeToLive: async (id) => decodeLeaseTtl(await callPeer(peerMethods.leaseTimeToLive, leaseIdMessage(id))),
       changeMembership: async (changes, context) => {
         const head = changes.map(({ type, id }) => ({ type, id }));
-        return decodeAppliedEntry(await callPeer(method.changeMembership, { head, payload: context }));
+        return decodeAppliedEntry(await callPeer(peerMethods.changeMembership, { head, payload: context }));
       },
     };
   }
@@ -199,7 +199,7 @@ export class PeerLinks {
       tls: this.#tls,
       to: name,
       reveal: (methodName, { payload }) =>
-        methodName === method.enqueue ? { body: revealCommand(payload) } : undefined,
+        methodName === peerMethods.enqueue ? { body: revealCommand(payload) } : undefined,
     });
     const connection = { address, client, underWay: 0 };
     this.#connections.set(to, connection);
@@ -226,7 +226,7 @@ export async function fetchCluster(
     const client = dialWire(context, { addresses: [address], tls: options.tls, to });
     try {
       const request = { head: null, payload: noBytes };
-      const { head } = await client.request(method.cluster, request, { deadlineMs: options.deadlineMs });
+      const { head } = await client.request(peerMethods.cluster, request, { deadlineMs: options.deadlineMs });
       if (isClusterView(head)) return head;
       failures.push(`${to}: not understood`);
     } catch (error) {

@@ -109,7 +109,7 @@ export function createRaftTransport(
           to: name,
           describe,
           reveal,
-          opened: () => {
+          onOpen: () => {
             isExitReported = false;
           },
           onRefused: (_machine, hasTimedOut) => {

@@ -22,7 +22,7 @@ export class CommitNotifier {
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #heldMessages = new Map<MemberId, RaftMessage>();
   #timer: Timer | undefined;
-  #latestMs = Number.NEGATIVE_INFINITY;
+  #lastScheduledAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(world: Pick<World, 'clock' | 'timers'>, transport: Pick<RaftTransport, 'send'>) {
     this.#world = world;
@@ -62,8 +62,8 @@ export class CommitNotifier {
 
   #scheduleFlush(): Timer {
     const nowMs = this.#world.clock.monotonicMs();
-    const isBurst = nowMs - this.#latestMs < burstWindowMs;
-    this.#latestMs = nowMs;
+    const isBurst = nowMs - this.#lastScheduledAtMs < burstWindowMs;
+    this.#lastScheduledAtMs = nowMs;
     const { timers } = this.#world;
     const flush = () => this.#flush();
     return isBurst ? timers.setTimeout(flush, holdMs) : timers.setImmediate(flush);

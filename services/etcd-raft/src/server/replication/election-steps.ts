@@ -69,7 +69,7 @@ export class ElectionSteps {
    * sent.
    */
   passed(ready: Ready): void {
-    this.look();
+    this.recordChanges();
     if (this.#role === 'leader') {
       this.#checkFirstCommit();
       return;
@@ -79,7 +79,7 @@ export class ElectionSteps {
   }
 
   /** Records a change of role, term or leader. `isRefused`: a connection has just been refused. */
-  look(isRefused = false): void {
+  recordChanges(isRefused = false): void {
     const { role, term, leader, id } = this.#dependencies.raft;
     if (role === this.#role && term === this.#term && leader === this.#leader) return;
     const previousState = { role: this.#role, term: this.#term, leader: this.#leader };
@@ -110,12 +110,12 @@ export class ElectionSteps {
     });
   }
 
-  #recordStepDown(isOutdated: boolean): void {
+  #recordStepDown(hasNewerTerm: boolean): void {
     const { tracer, instance } = this.#dependencies.telemetry;
     const { raft, nameOf, disk } = this.#dependencies;
-    const suspects = isOutdated || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
+    const suspects = hasNewerTerm || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
     // A candidate that was paused during its campaign can depose a healthy leader much later.
-    const campaignCauses = (isOutdated ? membersOf(raft.configuration) : []).map(
+    const campaignCauses = (hasNewerTerm ? membersOf(raft.configuration) : []).map(
       (id): StepCause => ({
         kind: 'raft.campaign',
         subject: this.#ballotSubject(this.#term, id),
@@ -127,12 +127,12 @@ export class ElectionSteps {
     tracer.recordStep({
       kind: 'raft.steppedDown',
       subject: this.#selfSubject(),
-      text: isOutdated
+      text: hasNewerTerm
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
       causes: [...suspects.map((name): StepCause => ({ ...failureCauseOf(name), inferred: true })), ...campaignCauses],
-      endsHere: isOutdated ? true : undefined,
-      wait: isOutdated ? undefined : this.#electionTimeoutWait(),
+      endsHere: hasNewerTerm ? true : undefined,
+      wait: hasNewerTerm ? undefined : this.#electionTimeoutWait(),
     });
   }
 
@@ -222,8 +222,8 @@ export class ElectionSteps {
   }
 
   #electionTimeoutWait(): StepWait {
-    const ms = this.#dependencies.electionTimeoutMs();
-    const value = `${formatSeconds(ms)} to ${formatSeconds(2 * ms)}`;
+    const timeoutMs = this.#dependencies.electionTimeoutMs();
+    const value = `${formatSeconds(timeoutMs)} to ${formatSeconds(2 * timeoutMs)}`;
     return {
       setting: '--election-timeout',
       value,

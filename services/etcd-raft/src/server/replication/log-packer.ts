@@ -20,7 +20,7 @@ const packedLogBytesMax = 64 * 2 ** 20;
  * them again. This also releases the buffers that the entries are views of: network messages, and whole WAL
  * segments.
  */
-export class LogPacker {
+export class LogCompressor {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #log: RaftLog;
   /** The last entry that was read from the WAL. */
@@ -35,7 +35,7 @@ export class LogPacker {
   }
 
   /** Compresses at most one block of entries that were already applied at the previous check. */
-  maybePack(): void {
+  maybeCompress(): void {
     const log = this.#log;
     const previous = this.#previous;
     const atMs = this.#clock.monotonicMs();

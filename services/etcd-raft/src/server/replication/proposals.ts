@@ -33,7 +33,7 @@ export class Proposals {
   /**
    * A change whose joint configuration has been applied. It is complete when the joint configuration is left.
    */
-  #leavingJoint: { readonly waiter: Waiter; readonly result: unknown } | undefined;
+  #pendingJointChange: { readonly waiter: Waiter; readonly result: unknown } | undefined;
 
   constructor(raft: Raft, timer: CommitTimer) {
     this.#raft = raft;
@@ -132,12 +132,12 @@ export class Proposals {
     if (waiter !== undefined && waiter.term !== entry.term) waiter.reject(this.#replacedError());
     const proposal = waiter?.term === entry.term ? waiter : undefined;
     if (isJoint(decodeConfigurationData(entry.data).configuration)) {
-      if (proposal !== undefined) this.#leavingJoint = { waiter: proposal, result };
+      if (proposal !== undefined) this.#pendingJointChange = { waiter: proposal, result };
       return;
     }
     proposal?.resolve(result);
-    this.#leavingJoint?.waiter.resolve(this.#leavingJoint.result);
-    this.#leavingJoint = undefined;
+    this.#pendingJointChange?.waiter.resolve(this.#pendingJointChange.result);
+    this.#pendingJointChange = undefined;
   }
 
   /** This member lost leadership. Its proposals may or may not be committed. */
@@ -149,8 +149,8 @@ export class Proposals {
 
   rejectAll(reason: RaftUnavailableError): void {
     for (const waiter of [...this.#queued, ...this.#appendedProposals.values()]) waiter.reject(reason);
-    this.#leavingJoint?.waiter.reject(reason);
-    this.#leavingJoint = undefined;
+    this.#pendingJointChange?.waiter.reject(reason);
+    this.#pendingJointChange = undefined;
     this.#queued = [];
     this.#queuedBytes = 0;
     this.#appendedProposals.clear();

@@ -81,7 +81,7 @@ export class RaftClock {
     // Keep an earlier timer. Waking up too early is cheaper than setting a new timer for each message.
     if (this.#timer !== undefined && this.#wakeAtMs <= wakeAtMs) return;
     this.#timer?.cancel();
-    const nowMs = this.#nowMs();
+    const nowMs = this.#adjustedNowMs();
     this.#wakeAtMs = Math.max(wakeAtMs, nowMs);
     const { timers } = this.#world;
     // Node.js may fire a timer a millisecond early, so add 1 ms. setImmediate lets messages that have arrived
@@ -99,7 +99,7 @@ export class RaftClock {
     const startedMs = this.#tickedToMs - this.#raft.electionElapsed * this.#options.tickMs;
     return {
       timeoutMs: Math.round(dueAtMs - startedMs),
-      leftMs: Math.max(0, Math.round(dueAtMs - this.#nowMs())),
+      leftMs: Math.max(0, Math.round(dueAtMs - this.#adjustedNowMs())),
     };
   }
 
@@ -118,7 +118,7 @@ export class RaftClock {
     if (this.#stopped) return;
     const lateMs = this.#world.clock.monotonicMs() - this.#overdueMs - this.#wakeAtMs;
     this.#lateMs = Math.max(lateMs, this.#lateMs / 2);
-    const nowMs = this.#nowMs();
+    const nowMs = this.#adjustedNowMs();
     const { ticksUntilDue } = this.#raft;
     const isDue = this.#elapsedTicks(nowMs) >= ticksUntilDue;
     if (!isDue) this.#extraWaitMs = 0;
@@ -149,7 +149,7 @@ export class RaftClock {
    * rest are dropped.
    */
   #deliverTicks(ticksMax: number): void {
-    const nowMs = this.#nowMs();
+    const nowMs = this.#adjustedNowMs();
     const ticks = Math.min(ticksMax, this.#elapsedTicks(nowMs));
     for (let tick = 0; tick < ticks; tick += 1) this.#raft.tick();
     const { tickMs } = this.#options;
@@ -161,7 +161,7 @@ export class RaftClock {
   }
 
   /** Returns the adjusted time. */
-  #nowMs(): number {
+  #adjustedNowMs(): number {
     const nowMs = this.#world.clock.monotonicMs() - this.#overdueMs;
     if (nowMs <= this.#wakeAtMs) return nowMs;
     this.#overdueMs += nowMs - this.#wakeAtMs;

@@ -51,14 +51,14 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
     leader: nameOrEmpty(leader),
     voters: configuration.voters.map(nameOf),
     firstIndex: log.firstIndex,
-    terms: latestTerms(log),
+    terms: recentTermStarts(log),
     ...(role === 'leader' ? { followers } : {}),
     ...(role !== 'leader' && isVoter(configuration, id) ? { electionTimer: clock.electionTimer() } : {}),
   };
 }
 
 /** Returns the index at which each term starts, within the last `entriesMax` entries. */
-function latestTerms(log: RaftLog): RaftTermStart[] {
+function recentTermStarts(log: RaftLog): RaftTermStart[] {
   const firstIndex = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
   return log
     .entriesBetween(firstIndex, log.lastIndex)

@@ -26,11 +26,11 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
     'On the leader: number of entries that a follower does not have yet.',
     ['follower'],
   );
-  let leader: RaftStatus['leader'];
+  let lastLeader: RaftStatus['leader'];
   leaderChanges.add({}, 0);
   node.onStatusChange((status) => {
-    if (status.leader !== undefined && status.leader !== leader) leaderChanges.add({});
-    leader = status.leader ?? leader;
+    if (status.leader !== undefined && status.leader !== lastLeader) leaderChanges.add({});
+    lastLeader = status.leader ?? lastLeader;
   });
   metrics.onCollect(() => {
     const status = node.status();
@@ -41,8 +41,8 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
     term.set({}, status.term);
     lastIndex.set({}, status.lastIndex);
     followerLag.clear();
-    for (const [follower, match] of status.matchIndexes)
-      if (follower !== status.id) followerLag.set({ follower }, status.lastIndex - match);
+    for (const [follower, matchIndex] of status.matchIndexes)
+      if (follower !== status.id) followerLag.set({ follower }, status.lastIndex - matchIndex);
   });
 }
 

@@ -19,7 +19,7 @@ import type { RaftReceiver, RaftTransport, SnapshotSink, SnapshotTransfer } from
 import { CommitNotifier } from './commit-news.js';
 import { DiskAccess } from './disk-access.js';
 import { ElectionSteps } from './election-steps.js';
-import { LogPacker } from './log-packer.js';
+import { LogCompressor } from './log-packer.js';
 import { PendingReads } from './pending-reads.js';
 import { PendingTransfer } from './pending-transfer.js';
 import { Proposals } from './proposals.js';
@@ -121,7 +121,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   readonly #reads: PendingReads;
   readonly #transfer: PendingTransfer;
   readonly #snapshots: Snapshots;
-  readonly #packer: LogPacker;
+  readonly #packer: LogCompressor;
   readonly #spans: RaftSpans;
   readonly #electionSteps: ElectionSteps;
   /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
@@ -129,7 +129,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
   readonly #spares: SpareFollowers;
   readonly #recordFsync: (tookMs: number) => void;
-  readonly #listeners = new Set<(status: RaftStatus) => void>();
+  readonly #statusListeners = new Set<(status: RaftStatus) => void>();
   #timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   #lastStatus: RaftStatus;
   #scheduled = false;
@@ -147,7 +147,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#options = options;
     this.#wal = wal;
     this.#timeouts = options;
-    this.#raft = newRaft(world, options, recovered);
+    this.#raft = createRaft(world, options, recovered);
     this.#disk = new DiskAccess({
       world,
       raft: this.#raft,
@@ -158,7 +158,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#onWake());
     this.#reads = new PendingReads(world, this.#raft);
     this.#transfer = new PendingTransfer(world, this.#raft);
-    this.#packer = new LogPacker(world.clock, this.#raft.log);
+    this.#packer = new LogCompressor(world.clock, this.#raft.log);
     this.#spans = new RaftSpans(options.telemetry.tracer, world);
     const { telemetry, nameOf = String } = options;
     const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
@@ -169,7 +169,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       nameOf,
       electionTimeoutMs,
     });
-    this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.isSpare(member));
+    this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.canCommitWithout(member));
     this.#commitNotifier = new CommitNotifier(world, this.#spares);
     this.#recordFsync = createFsyncRecorder(options.telemetry.metrics);
     this.#snapshots = new Snapshots({
@@ -190,7 +190,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       if (this.#stopReason !== undefined) return;
       this.#clock.catchUp();
       this.#raft.unreachable(member);
-      this.#electionSteps.look(true);
+      this.#electionSteps.recordChanges(true);
       this.#schedule();
     });
     this.#lastStatus = this.status();
@@ -256,7 +256,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#clock.catchUp();
     this.#electionSteps.onMessage(message);
     this.#raft.step(message);
-    this.#electionSteps.look();
+    this.#electionSteps.recordChanges();
     // Most messages of an idle group, such as responses to heartbeats, leave nothing to do.
     if (this.#raft.hasReady(this.#disk.isFree)) this.#schedule();
     else this.#notifyAndSleep();
@@ -302,8 +302,8 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 
   onStatusChange(listener: (status: RaftStatus) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    this.#statusListeners.add(listener);
+    return () => void this.#statusListeners.delete(listener);
   }
 
   async stop(): Promise<void> {
@@ -333,7 +333,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       if (!this.#raft.hasReady(isFree)) break;
       this.#handleReady(this.#raft.takeReady(isFree));
     }
-    this.#packer.maybePack();
+    this.#packer.maybeCompress();
     this.#notifyAndSleep();
   }
 
@@ -416,13 +416,13 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#transfer.resolveIfComplete();
     // Compare before calling status(), which allocates: this runs in each pass of the loop.
     if (this.#role() === before.role && term === before.term && leader === before.leader) return;
-    this.#electionSteps.look();
+    this.#electionSteps.recordChanges();
     const status = this.status();
     this.#lastStatus = status;
     if (before.role === 'leader' && (status.role !== 'leader' || status.term !== before.term))
       this.#proposals.lost(status.leader);
     this.#options.telemetry.log.info({ role: status.role, term, leader }, 'raft state');
-    for (const listener of this.#listeners) listener(status);
+    for (const listener of this.#statusListeners) listener(status);
   }
 
   /* ------------------------------------------------------------ shutdown */
@@ -450,11 +450,11 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#transfer.fail(reason);
     this.#reads.rejectAll(reason);
     this.#proposals.rejectAll(reason);
-    for (const listener of this.#listeners) listener(this.status());
+    for (const listener of this.#statusListeners) listener(this.status());
   }
 }
 
-function newRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: Recovered): Raft {
+function createRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: Recovered): Raft {
   const { id, leaseReads, learnerReadyEntries } = options;
   const { tickMs, electionTicks, heartbeatTicks } = ticksOf(options);
   return new Raft(

@@ -1,7 +1,7 @@
 import type { Logger } from '@kubelab/telemetry';
 import { lostDataRemedy, UnusableDataError } from '../../backup/contract.js';
 import type { Configuration, StateMachine } from '../../contract.js';
-import { noMembers } from '../../raft/configuration.js';
+import { emptyConfiguration } from '../../raft/configuration.js';
 import { RaftLog } from '../../raft/log.js';
 import type { Entry, HardState, SnapshotMetadata } from '../../raft/types.js';
 import type { SnapshotFile, SnapshotStore } from '../../wal/snapshot-file.js';
@@ -40,13 +40,13 @@ export async function recover(dependencies: {
   readonly log: Logger;
 }): Promise<Recovered> {
   const { wal, contents, snapshots, stateMachine, bootstrap } = dependencies;
-  const isNew = contents.entries.length === 0 && contents.snapshot === undefined;
-  const { state, newest } = await newestState(stateMachine, snapshots);
-  if (state === undefined && isNew && bootstrap === undefined)
-    return { ...emptyLog(contents.hardState), configuration: noMembers };
+  const isWalEmpty = contents.entries.length === 0 && contents.snapshot === undefined;
+  const { state, newestSnapshot } = await loadNewestState(stateMachine, snapshots);
+  if (state === undefined && isWalEmpty && bootstrap === undefined)
+    return { ...emptyLog(contents.hardState), configuration: emptyConfiguration };
   // Only a directory without any snapshot may start as a new cluster. If a snapshot exists but is damaged, as
   // in a restored cluster, data would be lost.
-  const isBootstrap = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
+  const isBootstrap = isWalEmpty && bootstrap !== undefined && (await snapshots.isEmpty());
   const baseState = state ?? (isBootstrap ? applyBootstrap(stateMachine, bootstrap) : undefined);
   const missingSnapshotError = new UnusableDataError(
     `${dependencies.directory}: the log begins after entry ${logBaseIndex(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
@@ -55,7 +55,7 @@ export async function recover(dependencies: {
   const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
   // Prefer the term recorded in a snapshot: the log may hold an entry at its index that was never committed.
   const term =
-    [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === baseState.index)?.term ??
+    [newestSnapshot?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === baseState.index)?.term ??
     termAt.get(baseState.index) ??
     (baseState.index === bootstrapIndex ? bootstrapTerm : undefined);
   if (term === undefined || logBaseIndex(contents) > baseState.index) throw missingSnapshotError;
@@ -69,7 +69,7 @@ export async function recover(dependencies: {
     };
   // The process crashed between writing the snapshot and recording it in the log. The log ends before the
   // snapshot, or has another entry at its index.
-  if (newest === undefined || newest.metadata.index < baseState.index)
+  if (newestSnapshot === undefined || newestSnapshot.metadata.index < baseState.index)
     await snapshots.write(metadata, stateMachine.snapshot());
   return resetTo(wal, contents.hardState, metadata);
 }
@@ -91,21 +91,21 @@ interface AppliedState {
  * Chooses the later of two states: the one that the state machine made durable
  * itself, and the newest snapshot.
  */
-async function newestState(
+async function loadNewestState(
   stateMachine: StateMachine,
   snapshots: SnapshotStore,
-): Promise<{ readonly state: AppliedState | undefined; readonly newest: SnapshotFile | undefined }> {
+): Promise<{ readonly state: AppliedState | undefined; readonly newestSnapshot: SnapshotFile | undefined }> {
   const { durable } = stateMachine;
   // The state machine's own state is replaced only by a snapshot that has been verified.
-  const newest =
+  const newestSnapshot =
     durable === undefined
       ? await snapshots.load((chunks) => stateMachine.restore(chunks))
-      : await snapshots.newest();
-  if (newest === undefined || (durable !== undefined && durable.index >= newest.metadata.index))
-    return { state: durable, newest };
-  if (durable !== undefined) await stateMachine.restore(snapshots.chunks(newest));
-  stateMachine.finishBatch(newest.metadata.index);
-  return { state: newest.metadata, newest };
+      : await snapshots.findNewestIntact();
+  if (newestSnapshot === undefined || (durable !== undefined && durable.index >= newestSnapshot.metadata.index))
+    return { state: durable, newestSnapshot };
+  if (durable !== undefined) await stateMachine.restore(snapshots.chunks(newestSnapshot));
+  stateMachine.finishBatch(newestSnapshot.metadata.index);
+  return { state: newestSnapshot.metadata, newestSnapshot };
 }
 
 function applyBootstrap(stateMachine: StateMachine, { configuration, context }: Bootstrap): AppliedState {

@@ -50,7 +50,7 @@ const growthRatio = 0.25;
  * Size limit of the log, as a fraction of the newest snapshot's size. It is chosen so that a compaction at
  * this limit frees about `growthRatio` of that size.
  */
-const logShare = growthRatio / (1 - retainedShare);
+const logSizeRatio = growthRatio / (1 - retainedShare);
 const smallSnapshotBytes = 4 << 20;
 
 /**
@@ -60,7 +60,7 @@ const smallSnapshotBytes = 4 << 20;
 export class Snapshots {
   readonly #dependencies: Dependencies;
   #pendingSnapshot: Promise<SnapshotFile | undefined> | undefined;
-  #incoming: IncomingSnapshot | undefined;
+  #incomingSnapshot: IncomingSnapshot | undefined;
   /** The file of an incoming snapshot is being opened. */
   #isOpening = false;
   #activeTaskCount = 0;
@@ -85,7 +85,7 @@ export class Snapshots {
     const last = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
     const upTo = Math.min(
       last - 1,
-      Math.max(last - options.snapshotKeepEntries, log.indexKeeping(this.#logBytesMax * retainedShare)),
+      Math.max(last - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedShare)),
     );
     if (upTo <= log.snapshot.index) return;
     // After a restart the newest snapshot is often recent enough, because the log was
@@ -116,7 +116,7 @@ export class Snapshots {
   }
 
   get #logBytesMax(): number {
-    return Math.max(this.#dependencies.options.logBytesMax, this.#snapshotBytes * logShare);
+    return Math.max(this.#dependencies.options.logBytesMax, this.#snapshotBytes * logSizeRatio);
   }
 
   async #compactLog(upTo: number): Promise<void> {
@@ -173,9 +173,9 @@ export class Snapshots {
   /** Returns a snapshot from which the follower can continue with this member's log. */
   async #snapshotToSend(): Promise<SnapshotFile | undefined> {
     const { raft, store } = this.#dependencies;
-    const justMade = await this.#pendingSnapshot;
-    const newest = justMade ?? (await store.newest());
-    if (newest !== undefined && newest.metadata.index >= raft.log.snapshot.index) return newest;
+    const freshSnapshot = await this.#pendingSnapshot;
+    const newestSnapshot = freshSnapshot ?? (await store.findNewestIntact());
+    if (newestSnapshot !== undefined && newestSnapshot.metadata.index >= raft.log.snapshot.index) return newestSnapshot;
     return this.#pendingSnapshot ?? this.#createSnapshot(async () => undefined);
   }
 
@@ -186,7 +186,7 @@ export class Snapshots {
     const { from, term, index, bytes } = transfer;
     const recordLeaderContact = () => {
       catchUpClock();
-      if (!raft.leaderHeard(from, term)) throw new SnapshotRefusedError(`term ${term} is over`);
+      if (!raft.onSnapshotOffer(from, term)) throw new SnapshotRefusedError(`term ${term} is over`);
       changed();
     };
     recordLeaderContact();
@@ -194,30 +194,30 @@ export class Snapshots {
       const finish = async () => this.#acknowledge();
       return { offset: bytes, write: async () => undefined, finish, abort: async () => undefined };
     }
-    if (this.#incoming !== undefined || this.#isOpening)
+    if (this.#incomingSnapshot !== undefined || this.#isOpening)
       throw new SnapshotRefusedError('another snapshot is being received');
     this.#isOpening = true;
-    const incoming = await store.receive(transfer).finally(() => {
+    const incomingSnapshot = await store.receive(transfer).finally(() => {
       this.#isOpening = false;
     });
-    this.#incoming = incoming;
+    this.#incomingSnapshot = incomingSnapshot;
     const end = () => {
-      if (this.#incoming === incoming) this.#incoming = undefined;
+      if (this.#incomingSnapshot === incomingSnapshot) this.#incomingSnapshot = undefined;
     };
     return {
-      offset: incoming.offset,
+      offset: incomingSnapshot.offset,
       write: (piece) => {
         // During the transfer the leader may send nothing else, so each chunk resets the election timer.
         recordLeaderContact();
-        return incoming.write(piece);
+        return incomingSnapshot.write(piece);
       },
       abort: async () => {
         end();
-        await incoming.close();
+        await incomingSnapshot.close();
       },
       finish: async () => {
         try {
-          const file = await incoming.finish();
+          const file = await incomingSnapshot.finish();
           recordLeaderContact();
           await this.#runInBackground(() => this.#install(file));
         } finally {

@@ -27,7 +27,7 @@ export class SpareFollowers {
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #isSpare: (member: MemberId) => boolean;
   readonly #heldMessages = new Map<MemberId, HeldMessage[]>();
-  readonly #latestMs = new Map<MemberId, number>();
+  readonly #lastMessageAtMs = new Map<MemberId, number>();
   #timer: Timer | undefined;
 
   constructor(
@@ -59,8 +59,8 @@ export class SpareFollowers {
 
   #isInBurst(member: MemberId): boolean {
     const nowMs = this.#world.clock.monotonicMs();
-    const sinceMs = nowMs - (this.#latestMs.get(member) ?? Number.NEGATIVE_INFINITY);
-    this.#latestMs.set(member, nowMs);
+    const sinceMs = nowMs - (this.#lastMessageAtMs.get(member) ?? Number.NEGATIVE_INFINITY);
+    this.#lastMessageAtMs.set(member, nowMs);
     return sinceMs < seriesGapMs;
   }
 

@@ -2,7 +2,7 @@ import { type ResponseHeader, storeError } from '@kubelab/store';
 import type { AuthServer, Caller } from '../../etcd-server.js';
 import type { AuthOperation } from '../../state/entry.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { originOf, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
+import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
 
 const tokenKeyBytes = 32;
 const saltBytes = 16;
@@ -50,7 +50,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
 /** Checks the caller before a password is hashed, because hashing is slow. */
 async function authorizeAdmin(dependencies: ServerDependencies, caller: Caller): Promise<void> {
   await readBarrier(dependencies);
-  throwIf(dependencies.state.auth.checkAdmin(originOf(dependencies, caller)));
+  throwIf(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
 }
 
 function readMethods(
@@ -60,7 +60,7 @@ function readMethods(
   /** `isSelf` returns true if the user requests their own data, which needs no admin permissions. */
   const authorize = async (caller: Caller, isSelf: (user: string) => boolean = () => false) => {
     await readBarrier(dependencies);
-    const origin = originOf(dependencies, caller);
+    const origin = authenticateCaller(dependencies, caller);
     const authError = auth.checkAdmin(origin);
     if (authError?.code === 'permissionDenied' && origin.user !== undefined && isSelf(origin.user)) return;
     throwIf(authError);
@@ -108,11 +108,11 @@ async function authenticate(
   for (;;) {
     if (!auth.enabled) throw storeError('authNotEnabled');
     const passwordHash = auth.user(name)?.passwordHash ?? '';
-    const matches = await hasher.matches(password, passwordHash, signal);
+    const isPasswordValid = await hasher.matches(password, passwordHash, signal);
     // Hashing takes a while, so the password may have been changed meanwhile.
     if ((auth.user(name)?.passwordHash ?? '') !== passwordHash) continue;
     if (!auth.enabled) throw storeError('authNotEnabled');
-    if (!matches) throw storeError('authFailed');
+    if (!isPasswordValid) throw storeError('authFailed');
     return {
       header: dependencies.header(),
       token: dependencies.tokens.issue(name, dependencies.world.clock.nowMs()),

@@ -2,7 +2,7 @@ import { invalidArgument, type MemberId, storeError } from '@kubelab/store';
 import type { MembershipChange } from '../../contract.js';
 import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-server.js';
 import { addedMemberId, encodeMemberInfo } from '../../state/members.js';
-import { originOf, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
+import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
 const learnersMax = 1;
@@ -21,7 +21,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
   const { members } = dependencies.state;
   const authorize = async (caller: Caller) => {
     await readBarrier(dependencies);
-    throwIf(dependencies.state.auth.checkAdmin(originOf(dependencies, caller)));
+    throwIf(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
   };
   const applyChanges = async (
     changes: readonly MembershipChange[],
@@ -33,7 +33,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
   return {
     memberList: async ({ linearizable }, caller) => {
       if (linearizable) await readBarrier(dependencies);
-      originOf(dependencies, caller);
+      authenticateCaller(dependencies, caller);
       return { header: dependencies.header(), members: members.list };
     },
     memberAdd: async ({ peerUrls, isLearner }, caller) => {
@@ -46,10 +46,10 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
         throw storeError('tooManyLearners');
       if (!isLearner) checkEnoughVotersStarted(list, { voters: 1, started: 0 });
       const id = addedMemberId(dependencies.clusterId, peerUrls, dependencies.world.random.id(nonceLength));
-      const info = { id, name: '', peerUrls };
+      const memberInfo = { id, name: '', peerUrls };
       const addition = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
-      const response = await applyChanges([addition], encodeMemberInfo([info]));
-      const member = members.get(id) ?? { ...info, clientUrls: [], isLearner };
+      const response = await applyChanges([addition], encodeMemberInfo([memberInfo]));
+      const member = members.get(id) ?? { ...memberInfo, clientUrls: [], isLearner };
       return { ...response, member };
     },
     memberRemove: async (id, caller) => {

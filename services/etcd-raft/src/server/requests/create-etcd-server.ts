@@ -25,7 +25,7 @@ import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
 import {
   forwardInternal,
-  originOf,
+  authenticateCaller,
   readBarrier,
   type ServerDependencies,
   submit,
@@ -52,7 +52,7 @@ export interface EtcdServerOptions extends ClusterIdentity {
   readonly clientUrls: readonly string[];
   readonly node: RaftNode;
   readonly state: StoreState;
-  readonly links: PeerLinks;
+  readonly peerClients: PeerLinks;
   /** Returns a response header with the current term. `revision` defaults to the store's. */
   readonly header: ServerDependencies['header'];
   readonly hasher: PasswordHasher;
@@ -75,7 +75,7 @@ export interface RunningEtcdServer {
 
 /** Implements etcd v3's semantics for clients, on top of the log and the replicated state. */
 export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer {
-  const { world, telemetry, node, state, links, clusterId, memberId, name, header } = options;
+  const { world, telemetry, node, state, peerClients, clusterId, memberId, name, header } = options;
   const { electionTimeoutMs } = options;
   const { store, lessor } = state;
   const { log } = telemetry;
@@ -84,7 +84,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
     world,
     node,
     state,
-    links,
+    peerClients,
     leases,
     requestTimeoutMs: requestTimeoutBaseMs + 2 * electionTimeoutMs,
     leaderWaitMs: 2 * electionTimeoutMs,
@@ -158,7 +158,7 @@ function createKvApi(
       throwIf(validateRange(request));
       if (request.serializable !== true) await readBarrier(dependencies);
       else checkHasState(dependencies);
-      throwIf(auth.checkRange(originOf(dependencies, caller), request, 'read'));
+      throwIf(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
       const result = valueOrThrow(store.range(request));
       return { header: header(), ...result };
     },
@@ -185,7 +185,7 @@ function createKvApi(
       return header;
     },
     watch: (request, caller, sink) => {
-      throwIf(auth.checkRange(originOf(dependencies, caller), request, 'read'));
+      throwIf(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
       return store.watchHub.watch(request, sink);
     },
   };
@@ -221,7 +221,7 @@ async function runReadOnlyTxn(
 ): Promise<TxnResponse> {
   if (!isSerializable(request)) await readBarrier(dependencies);
   else checkHasState(dependencies);
-  throwIf(checkTxnPermissions(request, originOf(dependencies, caller), dependencies.state));
+  throwIf(checkTxnPermissions(request, authenticateCaller(dependencies, caller), dependencies.state));
   const { revision, succeeded, responses } = valueOrThrow(dependencies.state.store.readTxn(request));
   return { header: dependencies.header(revision), succeeded, responses };
 }
@@ -262,7 +262,7 @@ function createLeaseApi(
       return submitCommand(dependencies, { type: 'leaseRevoke', id }, caller);
     },
     leaseKeepAlive: async (id, caller) => {
-      originOf(dependencies, caller);
+      authenticateCaller(dependencies, caller);
       // Take the header first. The lease may be revoked right after its renewal, and a success must not carry
       // the revocation's revision.
       const initialHeader = header();
@@ -273,12 +273,12 @@ function createLeaseApi(
       const { ttl, grantedTtl } = id <= 0n ? { ttl: -1, grantedTtl: 0 } : await forwarder.leaseTimeToLive(id);
       if (!keys) return { header: header(), id, ttl, grantedTtl, keys: [] };
       await readBarrier(dependencies);
-      throwIf(checkLeaseKeys(id, 'read', originOf(dependencies, caller), state));
+      throwIf(checkLeaseKeys(id, 'read', authenticateCaller(dependencies, caller), state));
       return { header: header(), id, ttl, grantedTtl, keys: lessor.keys(id) };
     },
     leaseLeases: async (caller) => {
       await readBarrier(dependencies);
-      const origin = originOf(dependencies, caller);
+      const origin = authenticateCaller(dependencies, caller);
       throwIf(state.auth.checkUser(origin));
       const ids = lessor.ids();
       if (state.auth.enabled) for (const id of ids) throwIf(checkLeaseKeys(id, 'read', origin, state));

@@ -31,7 +31,7 @@ const internalOrigin: Origin = { trace: undefined, user: undefined, authRevision
  * Determines the user of a request if authentication is enabled: from the token if there is one, otherwise
  * from the client certificate. Throws `invalidAuthToken`.
  */
-export function originOf({ state, tokens, world }: ServerDependencies, caller: Caller): Origin {
+export function authenticateCaller({ state, tokens, world }: ServerDependencies, caller: Caller): Origin {
   const { auth } = state;
   const { trace, token } = caller;
   if (!auth.enabled) return { trace, user: undefined, authRevision: 0, internal: false };
@@ -64,17 +64,17 @@ export async function submit(
   encode: (origin: Origin) => Uint8Array,
 ): Promise<AppliedEntry> {
   for (let attempt = 1; ; attempt += 1) {
-    const origin = originOf(dependencies, caller);
+    const origin = authenticateCaller(dependencies, caller);
     try {
       return await dependencies.forwarder.forward(encode(origin));
     } catch (error) {
-      if (!isStale(error, origin) || attempt >= attemptsMax) throw error;
+      if (!isStaleAuthError(error, origin) || attempt >= attemptsMax) throw error;
       await readBarrier(dependencies);
     }
   }
 }
 
-function isStale(error: unknown, { user }: Origin): boolean {
+function isStaleAuthError(error: unknown, { user }: Origin): boolean {
   if (!(error instanceof StoreError)) return false;
   return error.code === 'authOldRevision' || (error.code === 'userEmpty' && user === undefined);
 }

@@ -3,7 +3,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
 import type { AppliedEntry, LeaseTtl, PeerCalls, PeerLinks } from '../peers/peers.js';
-import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
+import { isNotLeaderError, storeErrorOf, unavailable } from './raft-errors.js';
 
 /**
  * The size limit of both wait queues. At the limit, a request that needs to wait for a leader is rejected,
@@ -17,7 +17,7 @@ export interface ForwarderOptions {
   readonly world: World;
   readonly node: RaftNode;
   readonly state: StoreState;
-  readonly links: PeerLinks;
+  readonly peerClients: PeerLinks;
   /** Lease requests that the leader handles itself. */
   readonly leases: Pick<PeerCalls, 'leaseKeepAlive' | 'leaseTimeToLive'>;
   /** As in etcd: 5 s plus twice the election timeout. */
@@ -104,7 +104,7 @@ export class Forwarder {
       try {
         return await node.readIndex();
       } catch (error) {
-        if (!isMisdirected(error)) throw storeErrorOf(error);
+        if (!isNotLeaderError(error)) throw storeErrorOf(error);
         const nowMs = world.clock.monotonicMs();
         deadlineAtMs ??= nowMs + leaderWaitMs;
         if (nowMs >= deadlineAtMs) throw unavailable(error);
@@ -164,7 +164,7 @@ export class Forwarder {
     try {
       return { result: await sendRequest(this.#localHandlers) };
     } catch (error) {
-      if (isMisdirected(error)) return unavailable(error);
+      if (isNotLeaderError(error)) return unavailable(error);
       throw storeErrorOf(error);
     }
   }
@@ -175,7 +175,7 @@ export class Forwarder {
     sendRequest: (leader: PeerCalls) => Promise<T>,
   ): Promise<{ readonly result: T } | StoreError> {
     try {
-      return { result: await sendRequest(this.#options.links.clientFor(leader, this.#options.requestTimeoutMs)) };
+      return { result: await sendRequest(this.#options.peerClients.clientFor(leader, this.#options.requestTimeoutMs)) };
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (error.code === 'noLeader' || (error.code === 'unavailable' && error.retryable)) return error;
@@ -184,10 +184,10 @@ export class Forwarder {
   }
 
   /** Resolves when role, term or leader change, or after a delay. */
-  #waitForLeaderChange(remainingMs: number, leaderKnown: boolean): Promise<void> {
+  #waitForLeaderChange(remainingMs: number, isLeaderKnown: boolean): Promise<void> {
     if (this.#leaderWaiters.size >= waitersMax) throw storeError('tooManyRequests');
     return new Promise((resolve) => {
-      const delayMs = leaderKnown ? Math.min(retryDelayMs, remainingMs) : remainingMs;
+      const delayMs = isLeaderKnown ? Math.min(retryDelayMs, remainingMs) : remainingMs;
       let timer: Timer | undefined;
       const wake = () => {
         timer?.cancel();
@@ -201,7 +201,7 @@ export class Forwarder {
 
   #updateLeader({ id, leader }: RaftStatus): void {
     this.#remoteLeader = leader === id ? undefined : leader;
-    if (this.#remoteLeader !== undefined) this.#options.links.warm(this.#remoteLeader);
+    if (this.#remoteLeader !== undefined) this.#options.peerClients.warm(this.#remoteLeader);
     this.#wakeLeaderWaiters();
   }
 

@@ -15,7 +15,7 @@ export class LeaderMonitor implements KnownLeader {
   readonly #unsubscribe: () => void;
   /** Runs while there is no leader. */
   #lostTimer: Timer | undefined;
-  #lost = false;
+  #isLeaderLost = false;
 
   constructor(world: World, node: RaftNode, electionTimeoutMs: number) {
     this.#node = node;
@@ -23,7 +23,7 @@ export class LeaderMonitor implements KnownLeader {
       if (this.isKnown) {
         this.#lostTimer?.cancel();
         this.#lostTimer = undefined;
-        this.#lost = false;
+        this.#isLeaderLost = false;
       } else
         this.#lostTimer ??= world.timers.setTimeout(
           () => this.#reportLost(),
@@ -39,7 +39,7 @@ export class LeaderMonitor implements KnownLeader {
   }
 
   whenLost(onLost: () => void): () => void {
-    if (this.#lost) onLost();
+    if (this.#isLeaderLost) onLost();
     else this.#listeners.add(onLost);
     return () => void this.#listeners.delete(onLost);
   }
@@ -51,7 +51,7 @@ export class LeaderMonitor implements KnownLeader {
   }
 
   #reportLost(): void {
-    this.#lost = true;
+    this.#isLeaderLost = true;
     const listeners = [...this.#listeners];
     this.#listeners.clear();
     for (const onLost of listeners) onLost();

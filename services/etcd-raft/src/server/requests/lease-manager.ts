@@ -5,7 +5,7 @@ import type { RaftNode, RaftStatus } from '../../contract.js';
 import { type Command, encodeEntry, type Origin } from '../../state/entry.js';
 import type { Lessor } from '../../state/lessor.js';
 import type { LeaseTtl } from '../peers/peers.js';
-import { isMisdirected } from './raft-errors.js';
+import { isNotLeaderError } from './raft-errors.js';
 
 /**
  * Interval at which the leader checks for expired leases, as in etcd. The timer only runs while leases exist.
@@ -100,10 +100,10 @@ export class LeaseManager {
 
   async #promote(term: number): Promise<boolean> {
     const { node, lessor, world, electionTimeoutMs } = this.#options;
-    while (this.#leads(term)) {
+    while (this.#isLeaderIn(term)) {
       try {
         await node.readIndex();
-        if (!this.#leads(term)) break;
+        if (!this.#isLeaderIn(term)) break;
         lessor.promote(this.#nowMs(), electionTimeoutMs);
         this.#scheduleCheck();
         return true;
@@ -115,7 +115,7 @@ export class LeaseManager {
     return false;
   }
 
-  #leads(term: number): boolean {
+  #isLeaderIn(term: number): boolean {
     const status = this.#options.node.status();
     return !this.#isClosed && status.role === 'leader' && status.term === term;
   }
@@ -152,7 +152,7 @@ export class LeaseManager {
   #enqueue(command: Command): void {
     const { node, log } = this.#options;
     node.enqueue(encodeEntry(command, internalOrigin)).catch((error: unknown) => {
-      if (!isMisdirected(error)) log.warn({ error, command: command.type }, 'a lease could not be processed');
+      if (!isNotLeaderError(error)) log.warn({ error, command: command.type }, 'a lease could not be processed');
     });
   }
 

@@ -5,7 +5,7 @@ import { noMember } from '../../state/members.js';
 import { mayPut } from '../../state/permit.js';
 import {
   forwardInternal,
-  originOf,
+  authenticateCaller,
   readBarrier,
   type ServerDependencies,
   submitCommand,
@@ -35,10 +35,10 @@ type MaintenanceApi = Pick<
 export function createMaintenanceApi(dependencies: ServerDependencies): MaintenanceApi {
   const { state, node } = dependencies;
   const { store } = state;
-  const authorize = (caller: Caller) => throwIf(state.auth.checkAdmin(originOf(dependencies, caller)));
+  const authorize = (caller: Caller) => throwIf(state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
   return {
     status: async (caller) => {
-      throwIf(state.auth.checkUser(originOf(dependencies, caller)));
+      throwIf(state.auth.checkUser(authenticateCaller(dependencies, caller)));
       return status(dependencies);
     },
     alarm: (request, caller) => handleAlarm(dependencies, request, caller),
@@ -108,7 +108,7 @@ async function handleAlarm(
   const { action, memberId, alarm: type } = request;
   if (action === 'get') {
     await readBarrier(dependencies);
-    throwIf(dependencies.state.auth.checkUser(originOf(dependencies, caller)));
+    throwIf(dependencies.state.auth.checkUser(authenticateCaller(dependencies, caller)));
     return { header: dependencies.header(), alarms: alarms.list(memberId, type) };
   }
   const previousAlarms = alarms.list(memberId, type);
@@ -139,7 +139,7 @@ export class Quota {
   }
 
   /** Lowers the quota to the store's current size plus `roomBytes`, until the next call or a restart. */
-  leave(roomBytes: number): void {
+  limitFreeSpace(roomBytes: number): void {
     this.#bytesMax = Math.min(this.#configuredBytes, this.#dependencies.state.store.bytes + roomBytes);
   }
 

@@ -50,7 +50,7 @@ export function unavailable(error: RaftUnavailableError): StoreError {
  * Whether a request failed only because this member is not the leader, knows no leader, or is transferring
  * leadership. No entry was appended, so a retry is safe.
  */
-export function isMisdirected(error: unknown): error is RaftUnavailableError {
+export function isNotLeaderError(error: unknown): error is RaftUnavailableError {
   if (!(error instanceof RaftUnavailableError) || error.mayHaveCommitted) return false;
   const { reason } = error;
   return reason === 'notLeader' || reason === 'noLeader' || reason === 'transferring';

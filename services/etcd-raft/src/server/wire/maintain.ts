@@ -9,15 +9,15 @@ import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
  * compacts, defragments or clears alarms. `head` is the request: `{ action, roomBytes? }`. Returns the
  * resulting database size.
  */
-export async function maintain(
+export async function runMaintenanceAction(
   { server, quota }: RunningEtcdServer,
   head: unknown,
   caller: Caller,
 ): Promise<{ readonly dbBytes: number }> {
   const { action, roomBytes } = propertiesOf(head);
   const { revision } = (await server.status(caller)).header;
-  if (action === 'limit' && typeof roomBytes === 'number' && roomBytes >= 0) quota.leave(roomBytes);
-  else if (action === 'unlimit') quota.leave(Number.POSITIVE_INFINITY);
+  if (action === 'limit' && typeof roomBytes === 'number' && roomBytes >= 0) quota.limitFreeSpace(roomBytes);
+  else if (action === 'unlimit') quota.limitFreeSpace(Number.POSITIVE_INFINITY);
   else if (action === 'compact')
     await server.compact({ revision, physical: true }, caller).catch(ignoreCompacted);
   else if (action === 'defragment') await server.defragment(caller);

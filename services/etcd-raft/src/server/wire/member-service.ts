@@ -4,7 +4,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Caller } from '../../etcd-server.js';
 import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
 import { refuseAccess } from './access.js';
-import { maintain } from './maintain.js';
+import { runMaintenanceAction } from './maintain.js';
 
 /**
  * Serves etcd's membership and maintenance operations over kubelab's RPC protocol (packages/wire). etcdctl
@@ -30,7 +30,7 @@ export function memberService(etcd: RunningEtcdServer): WireService {
       if (accessError !== undefined) throw toWireError(accessError);
     },
     unary: {
-      'store.maintain': wrapHandler((head, caller) => maintain(etcd, head, caller)),
+      'store.maintain': wrapHandler((head, caller) => runMaintenanceAction(etcd, head, caller)),
       'store.memberList': wrapHandler((_head, caller) => server.memberList({ linearizable: true }, caller)),
       'store.memberAddLearner': wrapHandler((head, caller) =>
         server.memberAdd({ peerUrls: [requireString(head, 'url')], isLearner: true }, caller),

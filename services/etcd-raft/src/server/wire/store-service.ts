@@ -26,7 +26,7 @@ import { serveWatch } from './watch-session.js';
 export interface StoreServiceOptions {
   readonly server: EtcdServer;
   /** Name of the leader, as clients know it, if another member leads; otherwise undefined. */
-  readonly leaderElsewhere: () => string | undefined;
+  readonly remoteLeaderName: () => string | undefined;
 }
 
 type Handler = (request: Message, caller: Caller) => Promise<Message>;
@@ -36,19 +36,19 @@ type Handler = (request: Message, caller: Caller) => Promise<Message>;
  * operators. Errors are StoreErrors, mapped as in packages/store. A follower forwards writes and names the
  * leader in the head of its response, so that the client sends its next write directly to the leader.
  */
-export function storeService({ server, leaderElsewhere }: StoreServiceOptions): WireService {
+export function storeService({ server, remoteLeaderName }: StoreServiceOptions): WireService {
   const wrapHandler =
     (respond: Handler) =>
     async (request: Message, context: RequestContext): Promise<Message> => {
       try {
         return await respond(request, new WireCaller(context));
       } catch (error) {
-        throw asWireError(error, leaderElsewhere());
+        throw asWireError(error, remoteLeaderName());
       }
     };
   const payload = (bytes: Uint8Array): Message => ({ head: null, payload: bytes });
   const withLeaderHint = (bytes: Uint8Array): Message => {
-    const leader = leaderElsewhere();
+    const leader = remoteLeaderName();
     return { head: leader === undefined ? null : { leader }, payload: bytes };
   };
   return {

@@ -1,8 +1,8 @@
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { is, isExit } from '../model/events.js';
-import { type Disturbance, type Failure, outOfService } from '../model/failures.js';
-import { isOneOf } from '../model/names.js';
+import { type Disturbance, type Failure, downtimeOf } from '../model/failures.js';
+import { isComponentKind } from '../model/names.js';
 import { clipSpans, covers, forever, mergeSpans, type Span, sharedBy, widened } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 
@@ -19,7 +19,7 @@ export interface PodDisturbance extends Disturbance {
  * pods. A kubelab command, injected fault or crash affects only the kubelet process.
  */
 export function isNodeContainerFailure({ component, onset }: Failure, model: ClusterModel): boolean {
-  if (!model.evidence.isCompose || !isOneOf(component, 'kubelet')) return false;
+  if (!model.evidence.isCompose || !isComponentKind(component, 'kubelet')) return false;
   const isTargeted = model.actions.some(
     (action) => action.targets.includes(component) && covers(widened(action, timingErrorMs, 0), onset.timeMs),
   );
@@ -34,7 +34,7 @@ export function podDisturbancesIn(model: ClusterModel): PodDisturbance[] {
   });
   const containerDisturbances = model.failures
     .filter((failure) => isNodeContainerFailure(failure, model))
-    .flatMap(outOfService)
+    .flatMap(downtimeOf)
     .map((downtime) => ({ ...downtime, places: [downtime.onset.name], stopsPods: true }));
   return [...actionDisturbances, ...containerDisturbances].filter(({ places }) => places.length > 0);
 }

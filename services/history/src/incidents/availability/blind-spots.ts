@@ -1,6 +1,6 @@
 import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
-import { isOneOf, machineNameOf } from '../model/names.js';
+import { isComponentKind, machineNameOf } from '../model/names.js';
 import { covers, forever, type Span } from '../model/spans.js';
 import { isNodeContainerFailure } from './backends.js';
 
@@ -23,7 +23,7 @@ export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
     spots.push({ ...period, hides: 'everything', observer: 'history-0', reason: 'dataLost' });
   }
   for (const { source, timeMs } of gaps) {
-    if (!isOneOf(source, 'apiserver')) continue;
+    if (!isComponentKind(source, 'apiserver')) continue;
     const lastRetainedEvent = model.events.findLast((event) => event.instance === source && event.timeMs < timeMs);
     const period = { fromMs: lastRetainedEvent?.timeMs ?? 0, toMs: timeMs };
     spots.push({ ...period, hides: 'api', observer: source, reason: 'droppedRecords' });
@@ -37,17 +37,17 @@ function findObserverOutages(model: ClusterModel): BlindSpot[] {
   return failures.flatMap((failure): BlindSpot[] => {
     const { component: observer, mode: reason, onset, fromMs, toMs } = failure;
     if (briefPauses.has(onset)) return [];
-    if (isOneOf(observer, 'history')) {
+    if (isComponentKind(observer, 'history')) {
       return [{ fromMs, toMs: failure.restart?.timeMs ?? toMs, hides: 'everything', observer, reason }];
     }
-    if (!isOneOf(observer, 'kube-proxy', 'load-balancer') && !isNodeContainerFailure(failure, model))
+    if (!isComponentKind(observer, 'kube-proxy', 'load-balancer') && !isNodeContainerFailure(failure, model))
       return [];
     // A node that has been declared lost receives no more traffic.
     const machine = machineNameOf(observer);
-    const loss = nodeLosses.find(
+    const nodeLoss = nodeLosses.find(
       ({ name, timeMs }) =>
         covers(failure, timeMs) && machine !== undefined && machineNameOf(name) === machine,
     );
-    return [{ fromMs, toMs: loss?.timeMs ?? toMs, hides: 'services', observer, reason }];
+    return [{ fromMs, toMs: nodeLoss?.timeMs ?? toMs, hides: 'services', observer, reason }];
   });
 }

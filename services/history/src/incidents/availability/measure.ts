@@ -34,13 +34,13 @@ export interface Measurements {
 }
 
 /** Computes when the API, the gateways and each Service were up, down or not observed. */
-export function measure(model: ClusterModel): Measurements {
+export function measureAvailability(model: ClusterModel): Measurements {
   const { services, isProxyInKernel, nowMs } = model.evidence;
   const blindSpots = blindSpotsIn(model);
   const disturbances = podDisturbancesIn(model);
   const restarts = nodeRestartsIn(model, disturbances);
   const failingProbes = failingProbesIn(model.events);
-  const noProxy = isProxyInKernel ? [] : totalOutagesOf(model, 'kube-proxy');
+  const noProxySpans = isProxyInKernel ? [] : totalOutagesOf(model, 'kube-proxy');
   const unobservedSpans = blindSpots.filter(({ hides }) => hides !== 'api');
   return {
     api: { target: 'api', spans: statesFrom(apiObservations(model, blindSpots)) },
@@ -63,7 +63,7 @@ export function measure(model: ClusterModel): Measurements {
         const observations: StateObservation[] = [
           { state: 'down', method: 'endpoints', spans: health.empty },
           // Clients of a headless Service need no kube-proxy.
-          { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxy : [] },
+          { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxySpans : [] },
           { state: 'down', method: 'components', spans: health.stopped },
           ...sampleObservations(samplesByPort.list(port), { ...health, unobservedSpans: [...unobservedSpans, ...unprobed], nowMs }),
         ];
@@ -93,7 +93,7 @@ function totalOutagesOf({ totalFailures, briefPauses }: ClusterModel, kind: stri
  */
 function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]): StateObservation[] {
   const { api, events, shutdowns, actions, evidence } = model;
-  const metered = membershipsOf('apiserver', events, evidence.components).filter(
+  const apiserverPeriods = membershipsOf('apiserver', events, evidence.components).filter(
     ({ names }) => names.length > 0,
   );
   const switchedOff = shutdowns.map(({ timeMs }) => ({
@@ -107,12 +107,12 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
     ...switchedOff,
     ...requestFaults,
   ];
-  const noServer = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
+  const noServerSpans = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
   const unconnected = [...api.refusedSpans, ...sharedBy([api.writes, api.backlogs])];
   return [
-    { state: 'up', method: 'etcd-requests', spans: without(metered, [...unobservedSpans, ...api.writes]) },
-    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServer, ...unconnected]) },
-    { state: 'down', method: 'components', spans: sharedBy([api.writes, noServer]) },
+    { state: 'up', method: 'etcd-requests', spans: without(apiserverPeriods, [...unobservedSpans, ...api.writes]) },
+    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServerSpans, ...unconnected]) },
+    { state: 'down', method: 'components', spans: sharedBy([api.writes, noServerSpans]) },
     { state: 'down', method: 'connections', spans: unconnected },
   ];
 }

@@ -1,7 +1,7 @@
 import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
-import { type Disturbance, type Failure, outOfService } from '../model/failures.js';
-import { isOneOf } from '../model/names.js';
+import { type Disturbance, type Failure, downtimeOf } from '../model/failures.js';
+import { isComponentKind } from '../model/names.js';
 import { covers, overlap, widened, without } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
@@ -24,8 +24,8 @@ export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDi
   const { isCompose, hasNodeNetworks, isProxyInKernel } = model.evidence;
   if (isProxyInKernel || !(isCompose || hasNodeNetworks)) return [];
   return model.failures
-    .filter((failure) => isOneOf(failure.component, 'kube-proxy') && stopsForwarding(failure, model))
-    .flatMap(outOfService)
+    .filter((failure) => isComponentKind(failure.component, 'kube-proxy') && stopsForwarding(failure, model))
+    .flatMap(downtimeOf)
     .flatMap((downtime) => {
       const node = nodeOfProxy(downtime.onset.name);
       const nodeFailures = disturbances.filter(
@@ -46,12 +46,12 @@ function stopsForwarding(
   { actions, briefPauses }: ClusterModel,
 ): boolean {
   if (mode === 'down') return true;
-  const isCutOff = actions.some(
+  const isPartitioned = actions.some(
     (action) =>
       is(action.onset, 'fault.injected') &&
       !action.onset.sendsSignals &&
       action.targets.includes(component) &&
       covers(widened(action, timingErrorMs, 0), onset.timeMs),
   );
-  return !isCutOff && !briefPauses.has(onset);
+  return !isPartitioned && !briefPauses.has(onset);
 }

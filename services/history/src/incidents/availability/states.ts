@@ -1,13 +1,13 @@
 // Combines overlapping observations of a target, such as the API or a Service, into one timeline of `up`,
 // `down` and `not-observed` periods.
 
-import type { Method, StateInterval, Timeline } from '@kubelab/history/availability';
+import type { EvidenceSource, StateInterval, Timeline } from '@kubelab/history/availability';
 import { clipSpans, forever, intervalOf, mergeSpans, type Span } from '../model/spans.js';
 
 /** The periods in which one measurement method found a target to be up, or down. */
 export interface StateObservation {
   readonly state: 'up' | 'down';
-  readonly method: Method;
+  readonly method: EvidenceSource;
   readonly spans: readonly Span[];
 }
 
@@ -85,11 +85,11 @@ export function clipStates(states: TargetStates, period: Span): TargetStates {
 export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
   const dropSuccess = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
   const reducedSpans = spans.length > intervalsMax ? mergeAdjacent(spans.map(dropSuccess)) : spans;
-  const merge = (span: StateSpan, index: number): StateSpan =>
+  const markOverflowAsDown = (span: StateSpan, index: number): StateSpan =>
     index < intervalsMax - 2 || index === reducedSpans.length - 1
       ? span
       : { ...span, state: 'down', isPartial: true };
-  const retainedSpans = reducedSpans.length > intervalsMax ? mergeAdjacent(reducedSpans.map(merge)) : reducedSpans;
+  const retainedSpans = reducedSpans.length > intervalsMax ? mergeAdjacent(reducedSpans.map(markOverflowAsDown)) : reducedSpans;
   return {
     ...target,
     intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),

@@ -2,7 +2,7 @@ import type { ApiOutages, Outage } from '../model/api-outages.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
-import { isOneOf, servesApi } from '../model/names.js';
+import { isComponentKind, servesApi } from '../model/names.js';
 import { covers, lengthOf, overlap, type Span, widened } from '../model/spans.js';
 import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
@@ -13,7 +13,7 @@ export interface ApiImpact {
   readonly reads: Span[];
   readonly slow: ApiOutages['slow'][number][];
   /** The write stalls of individual apiservers. */
-  readonly ofServers: (Span & { readonly server: string })[];
+  readonly byServer: (Span & { readonly server: string })[];
 }
 
 /** Possible causes of an API outage. Each list is sorted by time. */
@@ -22,27 +22,27 @@ interface Suspects {
   readonly symptoms: readonly Event[];
   readonly commits: readonly Event[];
   /** A slow disk, a lossy link or an unresponsive member can stall writes at any time. */
-  readonly lasting: readonly Disturbance[];
+  readonly lastingDisturbances: readonly Disturbance[];
 }
 
 const componentsIn = ({ name, targets }: Event) => [name, ...targets];
 
 function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterModel): Suspects {
-  const onPath = events.filter(
+  const apiPathFailures = events.filter(
     (event) =>
       is(event, 'cluster.ended') ||
       (['action', 'failure'].includes(roleOf(event)) && componentsIn(event).some(servesApi)),
   );
-  const lastingOnsets = new Set(onPath.filter((event) => is(event, 'fault.injected', 'component.silent')));
+  const lastingOnsets = new Set(apiPathFailures.filter((event) => is(event, 'fault.injected', 'component.silent')));
   return {
-    failures: onPath,
+    failures: apiPathFailures,
     symptoms: events.filter(
       (event) =>
         is(event, 'raft.majorityLost', 'raft.campaign') ||
         (isAbout(event, 'raft', 'api') && roleOf(event) === 'symptom'),
     ),
     commits: events.filter((event) => is(event, 'raft.committed')),
-    lasting: [...actions, ...failures]
+    lastingDisturbances: [...actions, ...failures]
       .filter(({ onset }) => lastingOnsets.has(onset))
       .sort((a, b) => a.fromMs - b.fromMs),
   };
@@ -73,7 +73,7 @@ function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['owne
     (symptom && failures.find((failure) => ownerOf?.(failure) === ownerOf?.(symptom))) ??
     failures[0] ??
     symptom ??
-    suspects.lasting.findLast((span) => covers(widened(span, 0, timingErrorMs), fromMs))?.onset
+    suspects.lastingDisturbances.findLast((span) => covers(widened(span, 0, timingErrorMs), fromMs))?.onset
   );
 }
 
@@ -84,7 +84,7 @@ export function unexplainedStalls(model: ClusterModel): Event[] {
     events.filter((event) => !isAbout(event, 'api') && !briefPauses.has(event)),
     model,
   );
-  const apiserverStarts = events.filter((event) => is(event, 'component.started') && isOneOf(event.name, 'apiserver'));
+  const apiserverStarts = events.filter((event) => is(event, 'component.started') && isComponentKind(event.name, 'apiserver'));
   const stallFields = {
     kind: 'api.stalled',
     instance: 'the API',
@@ -109,7 +109,7 @@ export function attributeApiOutages(
   const { api } = model;
   const impacts = new Map<IncidentGraph | undefined, ApiImpact>();
   const impactOf = (graph: IncidentGraph | undefined) => {
-    const impact = impacts.get(graph) ?? { writes: [], reads: [], slow: [], ofServers: [] };
+    const impact = impacts.get(graph) ?? { writes: [], reads: [], slow: [], byServer: [] };
     impacts.set(graph, impact);
     return impact;
   };
@@ -133,18 +133,18 @@ export function attributeApiOutages(
       events.filter((event) => matches(componentsIn(event))),
       model,
     );
-  const etcdSuspects = suspectsOf((names) => !names.some((name) => isOneOf(name, 'apiserver')));
-  for (const server of new Set(api.ofServers.map((outage) => outage.server))) {
+  const etcdSuspects = suspectsOf((names) => !names.some((name) => isComponentKind(name, 'apiserver')));
+  for (const server of new Set(api.byServer.map((outage) => outage.server))) {
     const serverSuspects = suspectsOf((names) => names.includes(server));
-    for (const outage of api.ofServers.filter((candidate) => candidate.server === server)) {
-      const { writes, ofServers } = impactOf(
+    for (const outage of api.byServer.filter((candidate) => candidate.server === server)) {
+      const { writes, byServer } = impactOf(
         findCausingIncident(outage, serverSuspects) ?? findCausingIncident(outage, etcdSuspects),
       );
       // Date this apiserver's outage from the start of the API-wide outage, even if it had no request in
       // flight at that time.
       const apiWideOutage = writes.find((span) => overlap(span, outage)) ?? outage;
       const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, apiWideOutage.fromMs));
-      ofServers.push({ server, fromMs, toMs: outage.toMs });
+      byServer.push({ server, fromMs, toMs: outage.toMs });
     }
   }
   for (const request of api.slow) {

@@ -8,7 +8,7 @@ import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
-import { isOneOf } from '../model/names.js';
+import { isComponentKind } from '../model/names.js';
 import { clipSpans, covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
 import {
   detectionMs,
@@ -101,14 +101,14 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       services: serviceImpacts.list(graph).toSorted((a, b) => b.failed - a.failed),
       totalFailures: model.totalFailures.filter(({ onset }) => ownerOf(onset) === graph),
       proxyOutages: measurements.proxyOutages.filter(({ onset }) => ownerOf(onset) === graph),
-      failedChecks: symptoms.filter(({ onset }) => isOneOf(onset.instance, 'chaos')),
-      symptoms: symptoms.filter(({ onset }) => !isOneOf(onset.instance, 'chaos')),
+      failedChecks: symptoms.filter(({ onset }) => isComponentKind(onset.instance, 'chaos')),
+      symptoms: symptoms.filter(({ onset }) => !isComponentKind(onset.instance, 'chaos')),
     };
     for (const { switchover } of impact.services) {
       if (switchover !== undefined)
         graph.add(
           switchover,
-          inferLinks((rule) => rule.ofOutcome?.(switchover, graph)),
+          inferLinks((rule) => rule.causeOfOutcome?.(switchover, graph)),
         );
     }
     const endMs = outageEndMs(impact, model);
@@ -132,7 +132,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       ),
       servedMs: isFinal && endMs !== forever ? endMs : undefined,
       outcomes: outcomesOf(impact, endMs),
-      observed: observedIn({ fromMs: graph.startMs, toMs: toMs + sampleGapMs }, measurements),
+      observed: clipMeasurements({ fromMs: graph.startMs, toMs: toMs + sampleGapMs }, measurements),
     };
   });
 }
@@ -164,7 +164,7 @@ function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, no
   if (isAbout(graph.root, 'raft')) deadlines.push(graph.startMs + detectionMs);
   if (open.length === 0 && repair === undefined)
     deadlines.push(graph.startMs + reactionMs, graph.lastMs + simultaneousMs);
-  if (open.length > 0 && recovery === undefined && endMs === undefined) deadlines.push(noticedByMs(graph));
+  if (open.length > 0 && recovery === undefined && endMs === undefined) deadlines.push(detectionDeadlineMs(graph));
   // Pods that were never ready open no condition until they are evicted.
   if (open.length > 0 && !graph.has('pod.evicted'))
     deadlines.push(...graph.events('node.tainted').map(({ untilMs = 0 }) => untilMs + detectionMs));
@@ -176,11 +176,11 @@ function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, no
  * Returns the time by which other components must have noticed the failure. They notice an exit immediately,
  * and everything else only through timeouts.
  */
-function noticedByMs(graph: IncidentGraph): number {
-  const isQuiet = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
+function detectionDeadlineMs(graph: IncidentGraph): number {
+  const isDetectedByTimeout = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
   const lastFailure =
-    [...graph.links.keys()].findLast((event) => isQuiet(event) || is(event, 'component.ended')) ?? graph.root;
-  return lastFailure.timeMs + (isQuiet(lastFailure) ? longestTimeoutMs : reactionMs);
+    [...graph.links.keys()].findLast((event) => isDetectedByTimeout(event) || is(event, 'component.ended')) ?? graph.root;
+  return lastFailure.timeMs + (isDetectedByTimeout(lastFailure) ? longestTimeoutMs : reactionMs);
 }
 
 function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever): Event[] {
@@ -203,7 +203,7 @@ function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever)
   );
 }
 
-function observedIn(
+function clipMeasurements(
   period: Span,
   { api, gateways, services, blindSpots }: Measurements,
 ): Assessment['observed'] {
@@ -214,18 +214,18 @@ function observedIn(
     gateways: gateways
       .map((gateway) => clipStates(gateway, period))
       .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
-    services: services.filter(existsInPeriod).map((service) => observedService(service, period)),
+    services: services.filter(existsInPeriod).map((service) => clipServiceMeasurements(service, period)),
     blindSpots: clipSpans(blindSpots, period),
   };
 }
 
-function observedService(measured: MeasuredService, period: Span): ObservedService {
-  const { service, ports, connections, samples, disturbed, backends = [] } = measured;
+function clipServiceMeasurements(measuredService: MeasuredService, period: Span): ObservedService {
+  const { service, ports, connections, samples, disturbed, backends = [] } = measuredService;
   return {
     service,
     ports: ports.map((port) => clipStates(port, period)),
     disturbed: clipSpans(disturbed, period),
-    readiness: readinessIn(measured, period),
+    readiness: readinessIn(measuredService, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
     hasTraffic: samples.some((sample) => overlap(sample, period)),
     outages: mergeSpans(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) =>

@@ -6,7 +6,7 @@ import type { Link } from './graph.js';
  * timestamp. Skew can also make two events appear to cause each other; the link that would close such a cycle
  * is left out. Chains can be as long as the history, so this uses no recursion.
  */
-export function inCausalOrder(
+export function sortCausally(
   events: readonly Event[],
   linksOf: (event: Event) => readonly Link[],
 ): Map<Event, readonly Link[]> {

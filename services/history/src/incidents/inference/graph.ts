@@ -50,14 +50,14 @@ export class IncidentGraph {
   }
 
   add(event: Event, links: readonly Link[]): void {
-    this.mention(event, links);
+    this.addExternal(event, links);
     this.#eventsByKind.add(event.kind, event);
     const service = serviceIn(event);
     if (service !== undefined) this.#eventsByService.add(service, event);
   }
 
   /** Adds an event of another incident to the graph. `events` and `has` ignore it. */
-  mention(event: Event, links: readonly Link[]): void {
+  addExternal(event: Event, links: readonly Link[]): void {
     this.links.set(event, links);
     this.lastMs = Math.max(this.lastMs, event.timeMs);
   }

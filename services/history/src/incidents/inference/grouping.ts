@@ -7,7 +7,7 @@ import { componentKindOf } from '../model/names.js';
 import { covers, widened } from '../model/spans.js';
 import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
 import { unexplainedStalls } from './api-impact.js';
-import { inCausalOrder } from './causal-order.js';
+import { sortCausally } from './causal-order.js';
 import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
@@ -29,7 +29,7 @@ export function groupIntoIncidents(model: ClusterModel): Incidents {
   };
 }
 
-const newest = (graphs: readonly IncidentGraph[]) => graphs.toSorted((a, b) => a.startMs - b.startMs).at(-1);
+const newestIncident = (graphs: readonly IncidentGraph[]) => graphs.toSorted((a, b) => a.startMs - b.startMs).at(-1);
 
 class Grouping {
   /**
@@ -47,19 +47,19 @@ class Grouping {
   readonly #ledger = new ConditionLedger();
   readonly #incidentByGroup = new Map<string, IncidentGraph>();
   readonly #startedMs = new Map<string, number>();
-  readonly #links: ReadonlyMap<Event, readonly Link[]>;
+  readonly #recordedLinks: ReadonlyMap<Event, readonly Link[]>;
 
   constructor(model: ClusterModel) {
     this.#model = model;
     this.#suspects = new Suspects(model);
-    const events = model.events.filter((event) => !isAbout(event, 'api') && !this.#isStale(event));
-    this.#links = inCausalOrder(sortByTime([...events, ...unexplainedStalls(model)]), (event) =>
+    const events = model.events.filter((event) => !isAbout(event, 'api') && !this.#isStaleSchedulingFailure(event));
+    this.#recordedLinks = sortCausally(sortByTime([...events, ...unexplainedStalls(model)]), (event) =>
       recordedCausesOf(event, this.#suspects),
     );
   }
 
   run(): IncidentGraph[] {
-    for (const [event, links] of inCausalOrder([...this.#links.keys()], (event) =>
+    for (const [event, links] of sortCausally([...this.#recordedLinks.keys()], (event) =>
       this.#withLaterCause(event),
     )) {
       this.#closeIncidents(event.timeMs);
@@ -68,7 +68,7 @@ class Grouping {
         const unresolvedGraphs = this.#openGraphs.filter(({ conditions }) =>
           conditions.some(({ closedBy }) => !closedBy),
         );
-        for (const graph of unresolvedGraphs) graph.mention(event, []);
+        for (const graph of unresolvedGraphs) graph.addExternal(event, []);
       } else {
         this.#assignToIncidents(event, links);
       }
@@ -98,16 +98,16 @@ class Grouping {
    * Whether a scheduling failure concerns an already bound pod. After a pause, a scheduler fails to bind a
    * pod that its successor has bound.
    */
-  #isStale(event: Event): boolean {
-    const lastMs = (kind: Event['kind']) =>
+  #isStaleSchedulingFailure(event: Event): boolean {
+    const latestTimeOf = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, event.subject, event)?.timeMs ?? 0;
-    return is(event, 'pod.unschedulable') && lastMs('pod.bound') > lastMs('pod.created');
+    return is(event, 'pod.unschedulable') && latestTimeOf('pod.bound') > latestTimeOf('pod.created');
   }
 
   #withLaterCause(event: Event): readonly Link[] {
-    const links = this.#links.get(event) ?? [];
+    const links = this.#recordedLinks.get(event) ?? [];
     if (this.#hasContextCause(links)) return links;
-    return [...inferLinks((rule) => rule.laterCauseOf?.(event, this.#model, this.#suspects)), ...links];
+    return [...inferLinks((rule) => rule.findLaterCause?.(event, this.#model, this.#suspects)), ...links];
   }
 
   /**
@@ -123,7 +123,7 @@ class Grouping {
     const recorded = reported.filter(({ cause }) => this.#isPlausible(event, cause, reported));
     const repairedKeys = [...this.#ledger.repairedBy(event), ...this.#totalFailuresEndedBy(event)];
     const repaired = this.#ledger.find(...repairedKeys);
-    const links = [...recorded, ...this.#infer(event, recorded)];
+    const links = [...recorded, ...this.#inferCauses(event, recorded)];
     const incidents = this.#incidentsFor(event, links, repaired);
     const waitingIncidents = new Map(
       repaired.flatMap((condition) =>
@@ -134,8 +134,8 @@ class Grouping {
     for (const graph of incidents) this.#add(graph, event, links);
     for (const [graph, condition] of [...waitingIncidents].reverse()) {
       if (incidents.includes(graph)) continue;
-      const repairs = inferLinks((rule) => rule.ofRepair?.(condition));
-      if (this.#openIncidentsByEvent.has(event)) graph.mention(event, repairs);
+      const repairs = inferLinks((rule) => rule.causeOfRepair?.(condition));
+      if (this.#openIncidentsByEvent.has(event)) graph.addExternal(event, repairs);
       else this.#add(graph, event, [...repairs, ...links]);
     }
   }
@@ -144,16 +144,16 @@ class Grouping {
    * Applies the inference rules if no recorded cause belongs to an open incident. They always apply to Raft
    * election events, which may also belong to a newer incident.
    */
-  #infer(event: Event, recorded: readonly Link[]): Link[] {
+  #inferCauses(event: Event, recorded: readonly Link[]): Link[] {
     const knownIncidents = recorded.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
     if (knownIncidents.length > 0 && !isElection(event)) return [];
     const context: RuleContext = {
       model: this.#model,
       graphs: this.#openGraphs,
       hasContextCause: this.#hasContextCause(recorded),
-      openerOf: (...keys) => {
+      findOpeningEvent: (...keys) => {
         const openers = this.#ledger.find(...keys).map(({ openedBy }) => openedBy);
-        const graph = newest(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
+        const graph = newestIncident(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
         return graph && openers.findLast((opener) => this.#openIncidentsByEvent.list(opener).includes(graph));
       },
     };
@@ -177,8 +177,8 @@ class Grouping {
       this.#openIncidentsByEvent.list(openedBy),
     );
     const incident =
-      newest(candidates.filter((graph) => waitingIncidents.includes(graph))) ??
-      newest(candidates) ??
+      newestIncident(candidates.filter((graph) => waitingIncidents.includes(graph))) ??
+      newestIncident(candidates) ??
       this.#incidentForRoot(event, links);
     return incident === undefined ? [] : [incident];
   }
@@ -223,14 +223,14 @@ class Grouping {
   #add(graph: IncidentGraph, event: Event, links: readonly Link[]): void {
     const within = (candidates: readonly Link[] = []) =>
       candidates.filter(({ cause }) => graph.links.has(cause));
-    const origins = within(links);
+    const existingLinks = within(links);
     for (const context of this.#contextOf(links)) {
       if (this.#openIncidentsByEvent.list(context).length > 0) continue;
-      const contextLinks = within(this.#links.get(context));
-      graph.add(context, contextLinks.length === 0 && is(context, 'app.affected') ? origins : contextLinks);
+      const contextLinks = within(this.#recordedLinks.get(context));
+      graph.add(context, contextLinks.length === 0 && is(context, 'app.affected') ? existingLinks : contextLinks);
       this.#assign(context, graph);
     }
-    const causes = [...new Set([...origins, ...within(links)])];
+    const causes = [...new Set([...existingLinks, ...within(links)])];
     graph.add(event, causes);
     this.#assign(event, graph);
     if (causes.length === 0) graph.roots.push(event);
@@ -251,9 +251,9 @@ class Grouping {
   #pausesOnlyPods([type, name]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
     if (type !== 'paused' || !graph.has('fault.injected')) return false;
     const downSinceMs = this.#ledger.find(['down', name]).at(-1)?.openedBy.timeMs;
-    const lastMs = (kind: Event['kind']) =>
+    const latestTimeOf = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, `component/${name}`, event)?.timeMs ?? 0;
-    return downSinceMs !== undefined && downSinceMs > Math.max(lastMs('command.mended'), lastMs('component.started'));
+    return downSinceMs !== undefined && downSinceMs > Math.max(latestTimeOf('command.mended'), latestTimeOf('component.started'));
   }
 
   #totalFailuresEndedBy(event: Event): ConditionKey[] {
@@ -278,7 +278,7 @@ class Grouping {
   /** Returns the context events that these links lead to, causes first. */
   #contextOf(links: readonly Link[] = []): Event[] {
     return links.flatMap(({ cause }) =>
-      this.#isContext(cause) ? [...this.#contextOf(this.#links.get(cause)), cause] : [],
+      this.#isContext(cause) ? [...this.#contextOf(this.#recordedLinks.get(cause)), cause] : [],
     );
   }
 

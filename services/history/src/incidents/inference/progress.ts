@@ -35,8 +35,8 @@ export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGra
   const open = stillOpen(graph.conditions);
   const blockers = findBlockingConditions(graph, allGraphs);
   const [blocker] = stillOpen(blockers);
-  const recovery = blocker === undefined ? withRouting(graph, lastToClose(graph, blockers)) : undefined;
-  const repair = open.length === 0 ? lastToClose(graph, graph.conditions) : undefined;
+  const recovery = blocker === undefined ? withRouting(graph, findLastClosingEvent(graph, blockers)) : undefined;
+  const repair = open.length === 0 ? findLastClosingEvent(graph, graph.conditions) : undefined;
   const repairedMs = open.length === 0 ? (repair?.timeMs ?? graph.lastMs) : forever;
   const toMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
   return { open, blocker, recovery, repair, repairedMs, exposure: { fromMs: graph.startMs, toMs } };
@@ -48,7 +48,7 @@ function stillOpen(conditions: readonly Condition[]): Condition[] {
   return [...new Map(open.map((condition) => [`${condition.type} ${condition.name}`, condition])).values()];
 }
 
-function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Event | undefined {
+function findLastClosingEvent(graph: IncidentGraph, conditions: readonly Condition[]): Event | undefined {
   return conditions
     .filter(({ closedBy }) => closedBy !== undefined && graph.links.has(closedBy))
     .sort((a, b) => closedAtMs(a) - closedAtMs(b))
@@ -69,8 +69,8 @@ function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly Incide
     if (!condition.blocks || (condition.type === 'appFailing' && !isAppIncident)) continue;
     const stableFromMs = (recoveredMs ?? forever) + simultaneousMs;
     const { timeMs } = condition.openedBy;
-    const isBetween = ({ startMs }: IncidentGraph) => stableFromMs < startMs && startMs <= timeMs;
-    if (!isRecurring && stableFromMs < timeMs && allGraphs.some(isBetween)) break;
+    const startsAfterRecovery = ({ startMs }: IncidentGraph) => stableFromMs < startMs && startMs <= timeMs;
+    if (!isRecurring && stableFromMs < timeMs && allGraphs.some(startsAfterRecovery)) break;
     blockers.push(condition);
     recoveredMs = Math.max(recoveredMs ?? 0, closedAtMs(condition));
   }

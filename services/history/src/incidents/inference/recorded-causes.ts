@@ -24,11 +24,11 @@ export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
  */
 function resolve(reference: StepCause, effect: Event, suspects: Suspects): Suspect | undefined {
   let past: Suspect | undefined;
-  for (const { name, ofReference } of ruleList) {
-    const suspect = ofReference?.(reference, effect, suspects);
+  for (const { name, resolveReference } of ruleList) {
+    const suspect = resolveReference?.(reference, effect, suspects);
     if (suspect === undefined) continue;
     const link = { cause: suspect.cause, toMs: suspect.toMs, rule: suspect.isObserved ? undefined : name };
-    if (!suspect.isOver) return link.cause.timeMs > (past?.cause.timeMs ?? -1) ? link : past;
+    if (!suspect.hasEnded) return link.cause.timeMs > (past?.cause.timeMs ?? -1) ? link : past;
     past = link;
   }
   return past;

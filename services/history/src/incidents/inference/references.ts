@@ -8,7 +8,7 @@ import { clockErrorMs } from '../model/tolerances.js';
  * Maps a kind of cause to the kind of event that makes it obsolete. For example, a command given to a
  * component explains nothing after that component has started again.
  */
-const incarnationStarts: Readonly<Partial<Record<StepKind, StepKind>>> = {
+const supersededBy: Readonly<Partial<Record<StepKind, StepKind>>> = {
   'command.given': 'component.started',
   'command.mended': 'component.started',
   'component.restarted': 'component.started',
@@ -38,7 +38,7 @@ export class EventIndex {
     ) {
       return undefined;
     }
-    return isSuperseded(incarnationStarts[kind]) ? undefined : cause;
+    return isSuperseded(supersededBy[kind]) ? undefined : cause;
   }
 
   /**

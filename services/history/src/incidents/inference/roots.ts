@@ -63,27 +63,27 @@ export function simultaneousIncident(
 }
 
 /** The CLI sends a separate request for each target of a command. */
-function isSameCommand(earlierEvent: Event, later: Event): boolean {
+function isSameCommand(earlierEvent: Event, laterEvent: Event): boolean {
   return (
-    earlierEvent.subject === later.subject &&
-    earlierEvent.includesPods === later.includesPods &&
-    later.timeMs - earlierEvent.timeMs < inFlightMs &&
-    !later.targets.some((name) => earlierEvent.targets.includes(name))
+    earlierEvent.subject === laterEvent.subject &&
+    earlierEvent.includesPods === laterEvent.includesPods &&
+    laterEvent.timeMs - earlierEvent.timeMs < inFlightMs &&
+    !laterEvent.targets.some((name) => earlierEvent.targets.includes(name))
   );
 }
 
-function areSimultaneous(earlierEvent: Event, later: Event): boolean {
-  const bothEvents = [earlierEvent, later];
-  const apartMs = later.timeMs - earlierEvent.timeMs;
+function areSimultaneous(earlierEvent: Event, laterEvent: Event): boolean {
+  const bothEvents = [earlierEvent, laterEvent];
+  const apartMs = laterEvent.timeMs - earlierEvent.timeMs;
   if (apartMs > expiryMs) return false;
   if (bothEvents.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
-  if (bothEvents.every((event) => is(event, 'command.given'))) return isSameCommand(earlierEvent, later);
+  if (bothEvents.every((event) => is(event, 'command.given'))) return isSameCommand(earlierEvent, laterEvent);
   if (!bothEvents.every((event) => isAbout(event, 'component'))) return false;
   // All exits that history-0 finds after its own downtime get the same estimated time, which does not prove
   // that they were simultaneous.
   if (bothEvents.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
   const machine = machineNameOf(earlierEvent.name);
-  if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < timingErrorMs;
+  if (machine !== undefined && machine === machineNameOf(laterEvent.name)) return apartMs < timingErrorMs;
   const areUnresponsive = bothEvents.every((event) => is(event, 'component.silent'));
-  return apartMs < simultaneousMs || (areUnresponsive && later.earliestMs <= earlierEvent.latestMs);
+  return apartMs < simultaneousMs || (areUnresponsive && laterEvent.earliestMs <= earlierEvent.latestMs);
 }

@@ -5,7 +5,7 @@ import type { StepCause } from '@kubelab/telemetry';
 import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition, ConditionKey } from '../model/conditions.js';
 import { type Event, is, isAbout, isExit, isPauseCommand, roleOf } from '../model/events.js';
-import { isOneOf, nameOf, servesApi } from '../model/names.js';
+import { isComponentKind, nameOf, servesApi } from '../model/names.js';
 import { covers, widened } from '../model/spans.js';
 import { clockErrorMs, detectionMs, expiryMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Link } from './graph.js';
@@ -22,31 +22,31 @@ export interface RuleContext {
    * Returns the event that opened one of these conditions, from the newest incident in which such a condition
    * is open.
    */
-  openerOf(...keys: readonly ConditionKey[]): Event | undefined;
+  findOpeningEvent(...keys: readonly ConditionKey[]): Event | undefined;
 }
 
 interface Resolution extends Suspect {
   /** The reporter saw this cause itself, so the link is not inferred. */
   readonly isObserved?: boolean;
   /** The failure has already ended, so a later rule may find a newer cause. */
-  readonly isOver?: boolean;
+  readonly hasEnded?: boolean;
 }
 
 /** Each function belongs to one phase of the inference. The phases run in this order. */
 interface Rule {
   /** Resolves a cause that the component has named. */
-  readonly ofReference?: (reference: StepCause, effect: Event, suspects: Suspects) => Resolution | undefined;
+  readonly resolveReference?: (reference: StepCause, effect: Event, suspects: Suspects) => Resolution | undefined;
   /** Finds a cause that was detected only after its effect. */
-  readonly laterCauseOf?: (event: Event, model: ClusterModel, suspects: Suspects) => Event | undefined;
+  readonly findLaterCause?: (event: Event, model: ClusterModel, suspects: Suspects) => Event | undefined;
   /**
    * `appliesTo` and `causeOf` together find a cause for an event whose recorded causes belong to no incident.
    */
   readonly appliesTo?: (event: Event, context: RuleContext) => boolean;
   readonly causeOf?: (event: Event, context: RuleContext) => Event | undefined;
   /** Finds the cause of an event that closes a condition. */
-  readonly ofRepair?: (condition: Condition) => Event;
+  readonly causeOfRepair?: (condition: Condition) => Event;
   /** Finds the cause of an event that the assessment derives from measurements. */
-  readonly ofOutcome?: (event: Event, graph: IncidentGraph) => Event | undefined;
+  readonly causeOfOutcome?: (event: Event, graph: IncidentGraph) => Event | undefined;
 }
 
 const isFault = (event: Event): boolean => is(event, 'fault.injected');
@@ -71,27 +71,27 @@ const isUnexplainedOutage = (event: Event, { hasContextCause }: RuleContext) =>
  */
 const rules: Readonly<Record<InferenceRule, Rule>> = {
   'reported-guess': {
-    ofReference: (reference, effect, { index }) => {
+    resolveReference: (reference, effect, { index }) => {
       const cause =
         reference.kind === 'failure' ? undefined : index.resolve(reference.kind, reference, effect);
       return cause && { cause, toMs: cause.timeMs, isObserved: !reference.inferred };
     },
   },
   'failed-peer': {
-    ofReference: ({ kind, subject, inferred }, effect, suspects) => {
+    resolveReference: ({ kind, subject, inferred }, effect, suspects) => {
       if (kind !== 'failure') return undefined;
       // A reporter that saw the connection close knows of the failure before history-0 does.
       const failure =
         suspects.findFailureOf(nameOf(subject), effect) ??
         (inferred ? undefined : suspects.findFailureOf(nameOf(subject), effect, reactionMs));
       const isObserved = !inferred && failure?.cause.kind !== 'component.silent';
-      return failure && { isObserved, isOver: failure.toMs <= effect.timeMs, ...failure };
+      return failure && { isObserved, hasEnded: failure.toMs <= effect.timeMs, ...failure };
     },
   },
   'pending-election': {
     appliesTo: isElection,
-    causeOf: ({ instance }, { openerOf }) =>
-      openerOf(
+    causeOf: ({ instance }, { findOpeningEvent }) =>
+      findOpeningEvent(
         ['noQuorum', 'etcd'],
         ['noLeader', 'etcd'],
         ['leaderUnknown', instance],
@@ -100,15 +100,15 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   },
   'same-failure': {
     appliesTo: (event) => isExit(event) || is(event, 'component.silent', 'app.failing'),
-    causeOf: (event, { openerOf }) => {
+    causeOf: (event, { findOpeningEvent }) => {
       const { name, subject } = event;
-      if (is(event, 'app.failing')) return openerOf(['appFailing', subject]);
-      if (isExit(event)) return openerOf(['down', name]);
-      return openerOf(['down', name], ['unresponsive', name], ['paused', name]);
+      if (is(event, 'app.failing')) return findOpeningEvent(['appFailing', subject]);
+      if (isExit(event)) return findOpeningEvent(['down', name]);
+      return findOpeningEvent(['down', name], ['unresponsive', name], ['paused', name]);
     },
   },
   'active-fault': {
-    ofReference: ({ kind, subject }, effect, suspects) =>
+    resolveReference: ({ kind, subject }, effect, suspects) =>
       kind === 'failure'
         ? (suspects.findActionOn(nameOf(subject), effect, (onset) => is(onset, 'command.given')) ??
           suspects.findActionOn(nameOf(subject), effect, isFault))
@@ -130,7 +130,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   },
   'failed-reporter': {
     // To a partitioned or paused component, all others appear unresponsive.
-    ofReference: ({ kind, inferred }, effect, suspects) =>
+    resolveReference: ({ kind, inferred }, effect, suspects) =>
       kind === 'failure' && inferred
         ? (suspects.findActionOn(effect.instance, effect, isFault) ??
           suspects.findFailureOf(effect.instance, effect) ??
@@ -149,13 +149,13 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   },
   'deposed-leader': {
     appliesTo: (event, { hasContextCause }) => is(event, 'raft.leaderLost') && !hasContextCause,
-    causeOf: ({ causes: [leader] }, { openerOf }) =>
-      leader && openerOf(['deposed', nameOf(leader.subject)], ['leaderUnknown', nameOf(leader.subject)]),
+    causeOf: ({ causes: [leader] }, { findOpeningEvent }) =>
+      leader && findOpeningEvent(['deposed', nameOf(leader.subject)], ['leaderUnknown', nameOf(leader.subject)]),
   },
   'missing-controller': {
     appliesTo: (event) => is(event, 'app.failing'),
-    causeOf: ({ waitsFor }, { openerOf }) =>
-      waitsFor === undefined ? undefined : openerOf(['noInstance', waitsFor]),
+    causeOf: ({ waitsFor }, { findOpeningEvent }) =>
+      waitsFor === undefined ? undefined : findOpeningEvent(['noInstance', waitsFor]),
   },
   'lost-endpoint': {
     appliesTo: isUnexplainedOutage,
@@ -173,11 +173,11 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   },
   'disturbed-traffic': {
     // Connections fail before the failure of their node is detected.
-    laterCauseOf: (event, { failures, briefPauses }, { index }) => {
+    findLaterCause: (event, { failures, briefPauses }, { index }) => {
       if (!is(event, 'app.failing')) return undefined;
       const soon = { fromMs: event.timeMs, toMs: event.timeMs + reactionMs };
       const cause = failures.find(
-        ({ component, fromMs }) => covers(soon, fromMs) && isOneOf(component, 'kubelet'),
+        ({ component, fromMs }) => covers(soon, fromMs) && isComponentKind(component, 'kubelet'),
       )?.onset;
       if (cause === undefined || briefPauses.has(cause)) return undefined;
       const recovery = index.latest('app.recovered', event.subject, cause);
@@ -217,8 +217,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
             : covers(widened(shortage, 0, detectionMs), event.timeMs)),
       )?.onset,
   },
-  'closes-condition': { ofRepair: ({ openedBy }) => openedBy },
-  switchover: { ofOutcome: (event, { root }) => (is(event, 'service.switched') ? root : undefined) },
+  'closes-condition': { causeOfRepair: ({ openedBy }) => openedBy },
+  switchover: { causeOfOutcome: (event, { root }) => (is(event, 'service.switched') ? root : undefined) },
 };
 
 const isRuleName = (name: string): name is InferenceRule => Object.hasOwn(rules, name);

@@ -4,7 +4,7 @@ import type { MeasuredService } from '../availability/measure.js';
 import { pointsIn, readinessIn } from '../availability/readiness.js';
 import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { isOneOf } from '../model/names.js';
+import { isComponentKind } from '../model/names.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
 import { covers, forever, mergeSpans, type Span, widened, without } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
@@ -75,7 +75,7 @@ export function attributeServiceOutages(
         podless: podless.filter((span) => span.graph === graph),
         failures: samplesByIncident.list(graph),
       };
-      impacts.add(graph, impactOn(measured, graph, { ...context, ...outages }));
+      impacts.add(graph, computeImpact(measured, graph, { ...context, ...outages }));
     }
   }
   return impacts;
@@ -140,7 +140,7 @@ function threatsTo(
   return [...trafficRisks, ...podThreats, ...specific];
 }
 
-function impactOn(
+function computeImpact(
   measured: MeasuredService,
   graph: IncidentGraph,
   {
@@ -161,19 +161,19 @@ function impactOn(
   // Dead pods count as ready until their node is declared lost.
   const noPod = mergeSpans(
     podless.map((span) => {
-      const lead = {
+      const precedingSpan = {
         fromMs: (failing.find((run) => covers(run, span.fromMs)) ?? span).fromMs,
         toMs: span.fromMs,
       };
-      return successesIn(lead).length > 0 ? span : { fromMs: lead.fromMs, toMs: span.toMs };
+      return successesIn(precedingSpan).length > 0 ? span : { fromMs: precedingSpan.fromMs, toMs: span.toMs };
     }),
   );
   const down = mergeSpans([...noPod, ...failing], simultaneousMs);
   const endMs = Math.max(...down.map(({ toMs }) => toMs));
-  const leads = measured.unprobed.filter((lead) =>
-    down.some((span) => touch(widened(lead, 0, simultaneousMs), span)),
+  const leads = measured.unprobed.filter((precedingSpan) =>
+    down.some((span) => touch(widened(precedingSpan, 0, simultaneousMs), span)),
   );
-  const needsClient = failures.some(({ method }) => method === 'client');
+  const hasClientFailures = failures.some(({ method }) => method === 'client');
   return {
     measured,
     noPod,
@@ -186,9 +186,9 @@ function impactOn(
       .flatMap(successesIn)
       .filter(isConnection)
       .reduce((sum, { succeeded }) => sum + succeeded, 0),
-    callers: needsClient || noPod.length > 0 ? [] : inferPartitionedClients(measured, graph, endMs),
+    callers: hasClientFailures || noPod.length > 0 ? [] : inferPartitionedClients(measured, graph, endMs),
     isRecoveryObserved: successes.some(
-      ({ toMs, method }) => toMs >= endMs && (method === 'client' || !needsClient),
+      ({ toMs, method }) => toMs >= endMs && (method === 'client' || !hasClientFailures),
     ),
     switchover: switchoverIn({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, {
       graph,
@@ -206,17 +206,17 @@ function inferPartitionedClients(measured: MeasuredService, graph: IncidentGraph
   const period = { fromMs: graph.startMs, toMs: endMs };
   const readiness = readinessIn(measured, period);
   const points = pointsIn(backends, period);
-  const isSpared =
+  const arePodsUnaffected =
     points.length > 0 &&
     points.every(({ nodes }) => nodes.length > 0) &&
     readiness?.lowest === readiness?.initial &&
     !disturbed.some((span) => touch(span, period));
   const hasNoPods = service === systemServices.api || service === systemServices.dns;
-  if (!isSpared && !hasNoPods) return [];
+  if (!arePodsUnaffected && !hasNoPods) return [];
   const { root } = graph;
   if (is(root, 'machine.silent')) return [root.name.replace('machine', 'node')];
   if (!is(root, 'fault.injected') || root.sendsSignals) return [];
-  const nodes = root.includesPods ? root.targets.filter((name) => isOneOf(name, 'kubelet')) : [];
+  const nodes = root.includesPods ? root.targets.filter((name) => isComponentKind(name, 'kubelet')) : [];
   return [...nodes, ...(root.pods ?? [])];
 }
 
@@ -236,8 +236,8 @@ function switchoverIn(
   );
   if (before.length === 0 || after === undefined || graph.has('app.changed')) return undefined;
   const { timeMs, pods } = after;
-  const isNew = pods.flatMap((pod) => podCreations.list(pod)).some((event) => covers(outage, event.timeMs));
-  if (isNew || graph.events('pod.ready').some(({ name }) => pods.includes(name))) return undefined;
+  const hasNewPods = pods.flatMap((pod) => podCreations.list(pod)).some((event) => covers(outage, event.timeMs));
+  if (hasNewPods || graph.events('pod.ready').some(({ name }) => pods.includes(name))) return undefined;
   return createEvent({
     kind: 'service.switched',
     instance: 'history-0',

@@ -79,6 +79,6 @@ export class Suspects {
  * exits and commands must occur during the disturbance, unless it is an injected fault.
  */
 function canStillCause({ onset, toMs }: Disturbance, effect: Event): boolean {
-  const isPrompt = isAbout(effect, 'component', 'command') && !is(onset, 'fault.injected');
-  return effect.timeMs <= toMs + (isPrompt ? 0 : lateReportMs);
+  const isImmediate = isAbout(effect, 'component', 'command') && !is(onset, 'fault.injected');
+  return effect.timeMs <= toMs + (isImmediate ? 0 : lateReportMs);
 }

@@ -1,6 +1,6 @@
 import { type Event, is, isAbout, isExit } from './events.js';
 import type { Evidence } from './evidence.js';
-import { type Failure, outOfService } from './failures.js';
+import { type Failure, downtimeOf } from './failures.js';
 import { membershipsOf, perMembership } from './membership.js';
 import { failedPeriod } from './samples.js';
 import { covers, forever, mergeSpans, overlap, type Span, sharedBy, without } from './spans.js';
@@ -26,7 +26,7 @@ export interface ApiOutages {
    */
   readonly backlogs: readonly Span[];
   /** An apiserver kept its connections, but completed no write. */
-  readonly ofServers: readonly (Outage & { readonly server: string })[];
+  readonly byServer: readonly (Outage & { readonly server: string })[];
   /** Single writes and consistent lists that took long. */
   readonly slow: readonly (Span & { readonly request: 'write' | 'list' })[];
 }
@@ -53,9 +53,9 @@ export function apiOutagesIn(
   const downtimesOf = (name: string, mode?: Failure['mode']) =>
     confirmedFailures
       .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
-      .flatMap(outOfService)
+      .flatMap(downtimeOf)
       .map(toOutage);
-  const noEndpoint = perMembership(membershipsOf('endpoint', events, components), (names) =>
+  const endpointOutages = perMembership(membershipsOf('endpoint', events, components), (names) =>
     sharedBy(names.map((name) => downtimesOf(name))),
   );
   const refusedSpans = without(
@@ -75,21 +75,21 @@ export function apiOutagesIn(
         .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
         .map(({ toMs }) => toOutage({ fromMs: resumedMs, toMs })),
     );
-  const outages = (requestKind: 'writes' | 'reads') =>
+  const findOutages = (requestKind: 'writes' | 'reads') =>
     mergeOutages([
       ...perMembership(memberships, (names) =>
         intersectOutages(
           names.map((name) => [...stallsOf(events, name, requestKind), ...downtimesOf(name), ...backlogsOf(name)]),
         ),
       ),
-      ...[...noEndpoint, ...refusedSpans].map(toOutage),
+      ...[...endpointOutages, ...refusedSpans].map(toOutage),
     ]);
   return {
-    writes: outages('writes'),
-    reads: outages('reads'),
+    writes: findOutages('writes'),
+    reads: findOutages('reads'),
     refusedSpans,
     backlogs: servers.flatMap(backlogsOf),
-    ofServers: servers.flatMap((server) =>
+    byServer: servers.flatMap((server) =>
       mergeOutages([...stallsOf(events, server, 'writes'), ...downtimesOf(server, 'unresponsive')]).map(
         (outage) => ({
           ...outage,

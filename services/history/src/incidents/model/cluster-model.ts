@@ -7,13 +7,13 @@ import {
   type Disturbance,
   type Failure,
   failuresIn,
-  outOfService,
+  downtimeOf,
 } from './failures.js';
 import { membershipsOf, perMembership } from './membership.js';
-import { componentKindOf, isObserver, isOneOf } from './names.js';
+import { componentKindOf, isObserver, isComponentKind } from './names.js';
 import { quorumEvents } from './quorum.js';
 import { shutdownsIn, withClusterCrashes, withMachineFailures } from './shared-fate.js';
-import { refineTimesByRequests, mergeSightings } from './sightings.js';
+import { refineTimesByRequests, mergeFailureReports } from './sightings.js';
 import { covers, mergeSpans, type Span, sharedBy, widened } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 
@@ -46,7 +46,7 @@ export interface ClusterModel {
 
 export function buildModel(evidence: Evidence): ClusterModel {
   const { components, isCompose } = evidence;
-  const sighted = withClusterCrashes(mergeSightings(readEvents(evidence.records)));
+  const sighted = withClusterCrashes(mergeFailureReports(readEvents(evidence.records)));
   const linkedEvents = isCompose ? withMachineFailures(sighted, components) : sighted;
   const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);
   const events = refineTimesByRequests(linkedEvents, api.writes);
@@ -57,7 +57,7 @@ export function buildModel(evidence: Evidence): ClusterModel {
     .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
   return {
     evidence,
-    events: sortByTime([...events, ...quorumEvents({ events, failures, memberships, noWrites: api.writes })]),
+    events: sortByTime([...events, ...quorumEvents({ events, failures, memberships, writeOutages: api.writes })]),
     failures,
     totalFailures: totalFailuresIn(events, failures, components),
     actions: actionsIn(events),
@@ -74,15 +74,15 @@ function totalFailuresIn(
   components: readonly string[],
 ): TotalFailure[] {
   const downtimesOf = (name: string) =>
-    failures.filter(({ component }) => component === name).flatMap(outOfService);
+    failures.filter(({ component }) => component === name).flatMap(downtimeOf);
   const kinds = failures.flatMap(({ component }) =>
     isObserver(component) ? [] : (componentKindOf(component) ?? []),
   );
   return [...new Set(kinds)].flatMap((componentKind) => {
     const memberships = membershipsOf(componentKind, events, components);
     const downtimes = failures
-      .filter(({ component }) => isOneOf(component, componentKind))
-      .flatMap(outOfService);
+      .filter(({ component }) => isComponentKind(component, componentKind))
+      .flatMap(downtimeOf);
     return mergeSpans(perMembership(memberships, (names) => sharedBy(names.map(downtimesOf)))).flatMap(
       (span) => {
         const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
@@ -100,5 +100,5 @@ function isBriefPause(event: Event, cpuShortages: readonly Span[], api: ApiOutag
   const isBusy = cpuShortages.some((shortage) => covers(widened(shortage, detectionMs), timeMs));
   if (untilMs - latestMs >= (isBusy ? 2 : 1) * reactionMs) return false;
   const stallsWrites = api.writes.some(({ fromMs }) => covers({ fromMs: timeMs, toMs: untilMs }, fromMs));
-  return !(stallsWrites && isOneOf(name, 'etcd-raft', 'apiserver'));
+  return !(stallsWrites && isComponentKind(name, 'etcd-raft', 'apiserver'));
 }

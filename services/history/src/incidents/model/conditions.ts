@@ -1,7 +1,7 @@
 import type { StepKind } from '@kubelab/telemetry';
 import { type Event, isPauseCommand, removedBy } from './events.js';
 import { Multimap } from './multimap.js';
-import { isOneOf, nameOf } from './names.js';
+import { isComponentKind, nameOf } from './names.js';
 
 /**
  * Whether an open condition of each type keeps an incident ongoing. With only non-blocking conditions open,
@@ -45,69 +45,69 @@ export interface Condition {
 
 type KeysOfEvent = (event: Event) => ConditionKey[];
 
-const keysFor =
+const createKeyBuilder =
   (namesOf: (event: Event) => readonly string[]) =>
   (...types: readonly ConditionType[]): KeysOfEvent =>
   (event) =>
     namesOf(event).flatMap((name) => types.map((type) => [type, name] as const));
-const keyedByName = keysFor(({ name }) => [name]);
-const keyedBySubject = keysFor(({ subject }) => [subject]);
-const keyedByReporter = keysFor(({ instance }) => [instance]);
-const ofEtcd = keysFor(() => ['etcd']);
-const ofKubelet = keysFor(({ name }) => (isOneOf(name, 'kubelet') ? [name] : []));
-const ofPaused = keysFor((event) => (isPauseCommand(event) ? event.targets : []));
-const ofCutNodes = keysFor(({ includesPods, sendsSignals, targets }) =>
-  includesPods && !sendsSignals ? targets.filter((name) => isOneOf(name, 'kubelet')) : [],
+const keyedByName = createKeyBuilder(({ name }) => [name]);
+const keyedBySubject = createKeyBuilder(({ subject }) => [subject]);
+const keyedByReporter = createKeyBuilder(({ instance }) => [instance]);
+const keyedByEtcd = createKeyBuilder(() => ['etcd']);
+const keyedByKubelet = createKeyBuilder(({ name }) => (isComponentKind(name, 'kubelet') ? [name] : []));
+const keyedByPauseTarget = createKeyBuilder((event) => (isPauseCommand(event) ? event.targets : []));
+const keyedByPartitionedNode = createKeyBuilder(({ includesPods, sendsSignals, targets }) =>
+  includesPods && !sendsSignals ? targets.filter((name) => isComponentKind(name, 'kubelet')) : [],
 );
-const ofResumed = keysFor(({ name, targets }) => (name === 'resume' ? targets : []));
-const ofReplacedPod = keysFor(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
+const keyedByResumeTarget = createKeyBuilder(({ name, targets }) => (name === 'resume' ? targets : []));
+const keyedByReplacedPod = createKeyBuilder(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
 
 const opensDown = { opens: [keyedByName('down')] };
-const opensOnExit = { opens: [keyedByName('down'), ofKubelet('nodeUndetected')] };
+const opensOnExit = { opens: [keyedByName('down'), keyedByKubelet('nodeUndetected')] };
 const responds = keyedByName('unresponsive', 'paused', 'nodeUndetected');
-const closesOnLeaderFound = { closes: [keyedByReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
-const nodeSettled = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
+const closesOnLeaderFound = { closes: [keyedByReporter('leaderUnknown', 'deposed'), keyedByEtcd('noLeader')] };
+const closesNodeConditions = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
 const podKeys = [keyedByName('podUnavailable')];
 
 /** The conditions that each kind of event opens and closes. */
 const table: Readonly<
   Partial<Record<StepKind, { readonly opens?: KeysOfEvent[]; readonly closes?: KeysOfEvent[] }>>
 > = {
-  'fault.injected': { opens: [keyedByName('faultActive'), ofCutNodes('nodeCutOff')] },
+  'fault.injected': { opens: [keyedByName('faultActive'), keyedByPartitionedNode('nodeCutOff')] },
   'fault.healed': { closes: [keyedByName('faultActive')] },
-  'command.given': { opens: [ofPaused('paused')] },
-  'command.mended': { closes: [ofResumed('paused')] },
+  'command.given': { opens: [keyedByPauseTarget('paused')] },
+  'command.mended': { closes: [keyedByResumeTarget('paused')] },
   'component.stopping': opensDown,
   'component.failed': opensDown,
   'component.ended': opensOnExit,
   'component.exited': opensOnExit,
-  'component.silent': { opens: [keyedByName('unresponsive'), ofKubelet('nodeUndetected')] },
+  'component.silent': { opens: [keyedByName('unresponsive'), keyedByKubelet('nodeUndetected')] },
   'component.answering': { closes: [responds] },
   'component.ready': { closes: [keyedByName('down'), responds] },
   'connection.lost': { opens: [keyedByName('disconnected')] },
   'connection.moved': { closes: [keyedByName('disconnected')] },
   'raft.leaderLost': { opens: [keyedByReporter('leaderUnknown')] },
-  'raft.steppedDown': { opens: [keyedByReporter('deposed'), ofEtcd('noLeader')] },
+  'raft.steppedDown': { opens: [keyedByReporter('deposed'), keyedByEtcd('noLeader')] },
   'raft.elected': { opens: [keyedByReporter('leaderUnknown')] },
   'raft.committed': closesOnLeaderFound,
   'raft.followed': closesOnLeaderFound,
-  'raft.majorityLost': { opens: [ofEtcd('noQuorum')] },
-  'raft.majorityBack': { closes: [ofEtcd('noQuorum')] },
+  'raft.majorityLost': { opens: [keyedByEtcd('noQuorum')] },
+  'raft.majorityBack': { closes: [keyedByEtcd('noQuorum')] },
   'lease.holderLost': { opens: [keyedByName('leaseVacant')] },
   'lease.acquired': { closes: [keyedByName('leaseVacant')] },
-  'node.missed': { opens: [ofKubelet('nodeUndetected')] },
+  'node.missed': { opens: [keyedByKubelet('nodeUndetected')] },
   'node.lost': {
     opens: [keyedByName('evictionPending')],
     closes: [keyedByName('nodeUndetected', 'nodeCutOff')],
   },
   'node.notReady': { opens: [keyedByName('nodeNotReady')] },
   'node.tainted': { closes: [keyedByName('evictionPending')] },
-  'node.ready': nodeSettled,
-  'node.removed': nodeSettled,
+  'node.ready': closesNodeConditions,
+  'node.removed': closesNodeConditions,
   'container.crashed': { opens: podKeys },
   'pod.notReady': { opens: podKeys },
   'pod.evicted': { opens: podKeys, closes: podKeys },
-  'pod.created': { opens: podKeys, closes: [ofReplacedPod('podUnavailable')] },
+  'pod.created': { opens: podKeys, closes: [keyedByReplacedPod('podUnavailable')] },
   'pod.unschedulable': { opens: podKeys },
   'pod.bound': { opens: podKeys },
   'pod.ready': { closes: podKeys },
@@ -156,7 +156,7 @@ export class ConditionLedger {
     if (event.kind === 'fault.healed') {
       keys.push(
         ...this.find(['faultActive', event.name]).flatMap(({ openedBy }) =>
-          ofCutNodes('nodeCutOff')(openedBy),
+          keyedByPartitionedNode('nodeCutOff')(openedBy),
         ),
       );
     }

@@ -104,7 +104,7 @@ export function actionsIn(events: readonly Event[]): Action[] {
  * Returns the part of a failure in which the component served no requests, if any. A component that stops
  * gracefully serves until its process exits.
  */
-export function outOfService({ sightings, toMs }: Failure): Disturbance[] {
+export function downtimeOf({ sightings, toMs }: Failure): Disturbance[] {
   const onset = sightings.find((event) => !is(event, 'component.stopping', 'component.failed'));
   return onset === undefined ? [] : [{ onset, fromMs: onset.timeMs, toMs }];
 }

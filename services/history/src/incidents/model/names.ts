@@ -9,15 +9,15 @@ export const componentKindOf = (name: string): string | undefined => parseInstan
 
 export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.observer === true;
 
-export function isOneOf(name: string, ...kinds: readonly string[]): boolean {
+export function isComponentKind(name: string, ...kinds: readonly string[]): boolean {
   const kind = componentKindOf(name);
   return kind !== undefined && kinds.includes(kind);
 }
 
-export const servesApi = (name: string): boolean => isOneOf(name, 'etcd-raft', 'apiserver', 'endpoint');
+export const servesApi = (name: string): boolean => isComponentKind(name, 'etcd-raft', 'apiserver', 'endpoint');
 
 export const carriesTraffic = (name: string): boolean =>
-  isOneOf(name, 'kubelet', 'kube-proxy', 'load-balancer');
+  isComponentKind(name, 'kubelet', 'kube-proxy', 'load-balancer');
 
 /** Returns the Docker Compose container, such as `machine-1`, whose network the component shares, if any. */
 export function machineNameOf(component: string): string | undefined {

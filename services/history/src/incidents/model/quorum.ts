@@ -1,5 +1,5 @@
 import { createEvent, type Event, is } from './events.js';
-import { type Disturbance, type Failure, outOfService } from './failures.js';
+import { type Disturbance, type Failure, downtimeOf } from './failures.js';
 import { type Membership, perMembership } from './membership.js';
 import { covers, mergeSpans, overlap, type Span, sharedBy } from './spans.js';
 import { sampleGapMs, timingErrorMs } from './tolerances.js';
@@ -8,14 +8,14 @@ interface QuorumInput {
   readonly events: readonly Event[];
   readonly failures: readonly Failure[];
   readonly memberships: readonly Membership[];
-  readonly noWrites: readonly (Span & { readonly earliestMs: number })[];
+  readonly writeOutages: readonly (Span & { readonly earliestMs: number })[];
 }
 
 /**
  * Derives `raft.majorityLost` and `raft.majorityBack` events from the periods in which too few etcd members
  * could vote and API writes stalled.
  */
-export function quorumEvents({ events, failures, memberships, noWrites }: QuorumInput): Event[] {
+export function quorumEvents({ events, failures, memberships, writeOutages }: QuorumInput): Event[] {
   const raftActivity = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
   const nonVotingPeriodsOf = (member: string) =>
     failures
@@ -27,7 +27,7 @@ export function quorumEvents({ events, failures, memberships, noWrites }: Quorum
   const quorumFields = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
   const reference = ({ kind, subject }: Event) => ({ kind, subject });
   return mergeSpans(spans).flatMap((span) => {
-    const outage = noWrites.findLast((candidate) => overlap(candidate, span));
+    const outage = writeOutages.findLast((candidate) => overlap(candidate, span));
     // If writes succeeded for a part of the time, etcd still had a quorum, and only history-0 could not reach
     // the members.
     if (outage === undefined || outage.earliestMs > span.fromMs + timingErrorMs) return [];
@@ -62,5 +62,5 @@ function nonVotingPeriods(
     return [{ onset, fromMs: onset.timeMs, toMs: firstActivity.timeMs }];
   }
   const end = failure.restart ?? failure.end;
-  return outOfService(failure).map((downtime) => ({ ...downtime, toMs: end?.timeMs ?? toMs, end }));
+  return downtimeOf(failure).map((downtime) => ({ ...downtime, toMs: end?.timeMs ?? toMs, end }));
 }

@@ -1,6 +1,6 @@
 import { asExit, sortByTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
 import { fallbackCause } from './guesses.js';
-import { isOneOf, machineNameOf } from './names.js';
+import { isComponentKind, machineNameOf } from './names.js';
 import { covers } from './spans.js';
 import { timingErrorMs } from './tolerances.js';
 
@@ -59,22 +59,22 @@ export function withMachineFailures(events: readonly Event[], components: readon
     const hitsMachine = (event: Event) =>
       isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
-    const isCertain = machineFailures.some((failure) => failure.machine !== undefined);
+    const isMachineKnownDown = machineFailures.some((failure) => failure.machine !== undefined);
     const haveAllFailed = machineComponents.length > 1 && machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
     const hasOtherCause =
-      actions.some(hitsMachine) || failures.some((event) => isNear(event) && isOneOf(event.name, 'history'));
-    if (!isCertain && (!haveAllFailed || hasOtherCause)) continue;
+      actions.some(hitsMachine) || failures.some((event) => isNear(event) && isComponentKind(event.name, 'history'));
+    if (!isMachineKnownDown && (!haveAllFailed || hasOtherCause)) continue;
     const whole = createEvent({
       kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',
       instance: machine,
       subject: `machine/${machine}`,
       timeMs: firstFailure.timeMs,
-      inferred: isCertain ? undefined : true,
+      inferred: isMachineKnownDown ? undefined : true,
     });
     for (const failure of machineFailures) {
       const hasExited = is(whole, 'machine.ended') && failure.untilMs === undefined;
-      const linked = withCommonCause(whole, hasExited ? asExit(withExactTime(failure, whole.timeMs)) : failure);
-      replacements.set(failure, failure === firstFailure ? [whole, linked] : [linked]);
+      const linkedFailure = withCommonCause(whole, hasExited ? asExit(withExactTime(failure, whole.timeMs)) : failure);
+      replacements.set(failure, failure === firstFailure ? [whole, linkedFailure] : [linkedFailure]);
     }
   }
   return sortByTime(events.flatMap((event) => replacements.get(event) ?? event));

@@ -11,7 +11,7 @@ import {
 } from './events.js';
 import { fallbackCause, signalsTo } from './guesses.js';
 import { Multimap } from './multimap.js';
-import { isOneOf, nameOf } from './names.js';
+import { isComponentKind, nameOf } from './names.js';
 import { covers, type Span, widened } from './spans.js';
 import { clockErrorMs, sampleGapMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
@@ -20,7 +20,7 @@ import { clockErrorMs, sampleGapMs, simultaneousMs, timingErrorMs } from './tole
  * each with its own delay. Returns the events with these reports merged. The time of each failure is
  * estimated from its witnesses: other events that show when the component was alive or had failed.
  */
-export function mergeSightings(events: readonly Event[]): Event[] {
+export function mergeFailureReports(events: readonly Event[]): Event[] {
   const witnesses = Multimap.of(events, witnessedComponents);
   const eventsByComponent = Multimap.of(events, (event) => (isAbout(event, 'component') ? [event.name] : []));
   const merged = [...eventsByComponent].flatMap(([name, componentEvents]) =>
@@ -35,8 +35,8 @@ function witnessedComponents(event: Event): readonly string[] {
   if (provesContact(event)) return [event.instance];
   if (is(event, 'component.exited')) return [event.name];
   const [cause] = event.causes;
-  const missesPeer = cause?.kind === 'failure' && event.causes.length === 1;
-  return missesPeer && !isAbout(event, 'component', 'command') ? [nameOf(cause.subject)] : [];
+  const reportsPeerFailure = cause?.kind === 'failure' && event.causes.length === 1;
+  return reportsPeerFailure && !isAbout(event, 'component', 'command') ? [nameOf(cause.subject)] : [];
 }
 
 const provesContact = (event: Event) =>
@@ -97,25 +97,25 @@ function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compone
  */
 function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly Event[]): boolean {
   if (!is(lastAccepted, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started')) return false;
-  const meanwhile = { fromMs: lastAccepted.timeMs, toMs: nextEvent.timeMs };
-  return !witnesses.some((witness) => is(witness, 'command.given') && covers(meanwhile, witness.timeMs));
+  const gap = { fromMs: lastAccepted.timeMs, toMs: nextEvent.timeMs };
+  return !witnesses.some((witness) => is(witness, 'command.given') && covers(gap, witness.timeMs));
 }
 
 function refineUnresponsiveTime(unresponsive: Event, witnesses: readonly Event[]): Event {
   const range = { fromMs: unresponsive.earliestMs - simultaneousMs, toMs: unresponsive.latestMs };
-  const near = witnesses.filter(({ timeMs }) => covers(range, timeMs));
-  const action = near.find(isPauseCommand) ?? near.find(({ includesPods }) => includesPods === true);
+  const nearbyWitnesses = witnesses.filter(({ timeMs }) => covers(range, timeMs));
+  const action = nearbyWitnesses.find(isPauseCommand) ?? nearbyWitnesses.find(({ includesPods }) => includesPods === true);
   if (action !== undefined) return withExactTime(unresponsive, action.timeMs);
-  const earliestMs = Math.max(unresponsive.earliestMs, near.findLast(provesContact)?.timeMs ?? 0);
-  const suspicion = near.find((witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs);
+  const earliestMs = Math.max(unresponsive.earliestMs, nearbyWitnesses.findLast(provesContact)?.timeMs ?? 0);
+  const suspicion = nearbyWitnesses.find((witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs);
   const latestMs = suspicion?.timeMs ?? unresponsive.latestMs;
   const middleMs = (earliestMs + latestMs) / 2;
   // history-0 reports the latest possible time, which keeps consecutive failures apart. For the load balancer
   // and DNS, nothing else measures the outage, so use the middle of the possible range, which halves the
   // maximum error.
   const isOnlyEvidence =
-    isOneOf(unresponsive.name, 'load-balancer', 'dns') &&
-    near.length === 0 &&
+    isComponentKind(unresponsive.name, 'load-balancer', 'dns') &&
+    nearbyWitnesses.length === 0 &&
     unresponsive.untilMs === undefined;
   const timeMs = isOnlyEvidence ? middleMs : Math.min(latestMs, Math.max(unresponsive.timeMs, middleMs));
   return { ...unresponsive, earliestMs, timeMs, latestMs };
@@ -158,7 +158,7 @@ export function refineTimesByRequests(
   // One failure suffices to begin an outage, so each outage is used for at most one failure.
   const unused = new Set(outages);
   const refineTime = (event: Event): Event => {
-    if (!is(event, 'component.silent') || !isOneOf(event.name, 'etcd-raft', 'apiserver')) return event;
+    if (!is(event, 'component.silent') || !isComponentKind(event.name, 'etcd-raft', 'apiserver')) return event;
     const outage = outages.find(({ fromMs }) => covers(widened(rangeOf(event), 0, clockErrorMs), fromMs));
     if (outage === undefined || !unused.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };

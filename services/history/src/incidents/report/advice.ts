@@ -8,7 +8,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition, ConditionType } from '../model/conditions.js';
 import { sortByTime, type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { isOneOf, machineNameOf, nameOf } from '../model/names.js';
+import { isComponentKind, machineNameOf, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
 import { detectionMs, lateReportMs, longestTimeoutMs } from '../model/tolerances.js';
 import { listText, servicesText } from './phrases.js';
@@ -65,7 +65,7 @@ export function remediesOf(
   const downComponents = open
     .filter(
       (condition) =>
-        condition.type === 'down' && !isStarting(condition) && !isOneOf(condition.name, 'history'),
+        condition.type === 'down' && !isStarting(condition) && !isComponentKind(condition.name, 'history'),
     )
     .map(({ name }) => name)
     .filter((name) => !diagnosedFailures.some((condition) => condition.name === name));
@@ -101,8 +101,8 @@ function startAdvice(graph: IncidentGraph, downComponents: readonly string[], is
     graph.has('machine.ended', 'cluster.ended') ||
     graph.events('command.given').some(({ includesPods }) => includesPods);
   const commands = targetNames
-    .filter((name) => !(isWholeNode && isOneOf(name, 'kube-proxy')) || targetNames.length === 1)
-    .map((name) => `kubelab start ${name}${isWholeNode && isOneOf(name, 'kubelet') ? ' --whole-node' : ''}`);
+    .filter((name) => !(isWholeNode && isComponentKind(name, 'kube-proxy')) || targetNames.length === 1)
+    .map((name) => `kubelab start ${name}${isWholeNode && isComponentKind(name, 'kubelet') ? ' --whole-node' : ''}`);
   const usesDocker = isCompose && !graph.has('command.given');
   const advice = `To bring ${listText(targetNames)} back, run: ${usesDocker ? `docker compose start ${targetNames.join(' ')}` : commands.join('; ')}`;
   // Docker cannot start a container whose machine has been recreated.
@@ -132,7 +132,7 @@ export function notesOf(
         : `etcd had no quorum for ${spanText(quorum.closedBy.timeMs - quorum.openedBy.timeMs)}.`,
     );
   }
-  const repair = manualRepair(assessment);
+  const repair = findManualRepair(assessment);
   if (repair !== undefined && repair.timeMs - startMs > lateReportMs && repair.timeMs <= (recoveredMs ?? 0)) {
     const targetNames = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
     notes.push(
@@ -176,7 +176,7 @@ function splitVoteNotes(graph: IncidentGraph): string[] {
 }
 
 /** Returns the start or resumption that the recovery depended on, unless kubelab did it automatically. */
-function manualRepair({ graph, progress, api }: Assessment): Event | undefined {
+function findManualRepair({ graph, progress, api }: Assessment): Event | undefined {
   if (
     graph.has(
       'fault.injected',

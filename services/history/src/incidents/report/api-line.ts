@@ -4,7 +4,7 @@ import type { ApiImpact } from '../inference/api-impact.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
-import { isOneOf } from '../model/names.js';
+import { isComponentKind } from '../model/names.js';
 import { lengthOf, mergeSpans, overlap } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, unattributed } from './impact-lines.js';
@@ -31,7 +31,7 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   }
   const failedServers = graph
     .events('component.ended', 'component.silent')
-    .flatMap(({ name }) => (isOneOf(name, 'apiserver', 'endpoint') ? name : []));
+    .flatMap(({ name }) => (isComponentKind(name, 'apiserver', 'endpoint') ? name : []));
   if (failedServers.length === 0) return { subject, severity: 'up', text: 'The API stayed up' };
   const text = `The API stayed up, but clients of ${listText([...new Set(failedServers)])} had to reconnect`;
   return { subject, severity: 'degraded', text };
@@ -55,9 +55,9 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
 }
 
 /** Returns the stalls of single apiservers that clearly outlast those of the whole API. */
-export function notableServerStalls({ api }: Assessment, model: ClusterModel): ApiImpact['ofServers'] {
+export function notableServerStalls({ api }: Assessment, model: ClusterModel): ApiImpact['byServer'] {
   const { nowMs } = model.evidence;
-  return api.ofServers.filter((span) => {
+  return api.byServer.filter((span) => {
     const shared = model.api.writes.filter((outage) => overlap(outage, span));
     return lengthOf([span], nowMs) > lengthOf(shared, nowMs) + (shared.length === 0 ? 0 : simultaneousMs);
   });

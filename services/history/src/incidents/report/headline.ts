@@ -4,7 +4,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import { type Event, is, isAbout, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { componentKindOf, isOneOf } from '../model/names.js';
+import { componentKindOf, isComponentKind } from '../model/names.js';
 import { listText } from './phrases.js';
 import { eventText } from './steps.js';
 
@@ -59,10 +59,10 @@ export function headlineOf({ graph, totalFailures }: Assessment): Headline {
     ...(graph.has('raft.majorityLost') ? ['etcd lost its quorum'] : []),
     ...[...new Set(missingKinds)].map((kind) => `no ${kind} was left`),
   ];
-  const isObvious = consequences.length === 0 || graph.has('cluster.ended');
+  const omitsConsequences = consequences.length === 0 || graph.has('cluster.ended');
   return withFailedRestarts(graph, {
     title,
-    failure: isObvious ? `${failure}.` : `${failure}, so ${listText(consequences)}.`,
+    failure: omitsConsequences ? `${failure}.` : `${failure}, so ${listText(consequences)}.`,
   });
 }
 
@@ -135,7 +135,7 @@ function wasMissed(graph: IncidentGraph, kind: StepKind, name: string): boolean 
 /** Simultaneous failures may be of different kinds: `a went down, and b stopped responding`. */
 function victimsText(graph: IncidentGraph): string {
   const { root, roots } = graph;
-  const label = (name: string) => {
+  const labelOf = (name: string) => {
     if (isAbout(root, 'container')) return `pod ${name}`;
     if (wasMissed(graph, 'raft.leaderLost', name)) return `${name} (the leader)`;
     return wasMissed(graph, 'lease.holderLost', name) ? `${name} (the active one)` : name;
@@ -145,10 +145,10 @@ function victimsText(graph: IncidentGraph): string {
   const clauses = [...byVerb].map(([verb, events]) => {
     // List nodes first, because users recognize a machine by its node name.
     const names = [...new Set(events.flatMap(victimsOf))].sort(
-      (a, b) => Number(isOneOf(b, 'kubelet')) - Number(isOneOf(a, 'kubelet')),
+      (a, b) => Number(isComponentKind(b, 'kubelet')) - Number(isComponentKind(a, 'kubelet')),
     );
     const auxiliary = names.length > 1 ? 'were ' : 'was ';
-    return `${listText(names.map(label))} ${is(root, 'command.given') ? auxiliary : ''}${verb}`;
+    return `${listText(names.map(labelOf))} ${is(root, 'command.given') ? auxiliary : ''}${verb}`;
   });
   return clauses.join(', and ');
 }
@@ -156,7 +156,7 @@ function victimsText(graph: IncidentGraph): string {
 function singleVictimText(graph: IncidentGraph, verb: string): string | undefined {
   const { root, roots } = graph;
   const victims = [...new Set([root, ...roots].flatMap(victimsOf))];
-  const nodes = victims.filter((victim) => isOneOf(victim, 'kubelet'));
+  const nodes = victims.filter((victim) => isComponentKind(victim, 'kubelet'));
   if (root.includesPods && nodes.length === 1) return `The whole node ${nodes[0]} was ${verb}, with its pods`;
   const [name] = victims;
   const kind = name && componentKindOf(name);

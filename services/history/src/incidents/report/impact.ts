@@ -3,7 +3,7 @@ import type { BlindSpot } from '../availability/blind-spots.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
-import { isOneOf } from '../model/names.js';
+import { isComponentKind } from '../model/names.js';
 import { lengthOf, mergeSpans, type Span } from '../model/spans.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
 import { type ImpactLine, worstFirst } from './impact-lines.js';
@@ -38,7 +38,7 @@ const totalFailureLines: Readonly<Record<string, ImpactLine>> = {
  * Writes the sentences of an incident report that describe the impact on clients, and caveats about what was
  * not measured.
  */
-export function impactOf(
+export function describeImpact(
   assessment: Assessment,
   model: ClusterModel,
 ): Pick<Effect, 'impact' | 'caveats' | 'noticed'> {
@@ -100,9 +100,9 @@ function componentOutageLines(
 
 /** Describes the failed checks of a scenario, and the broken objects whose traffic is not measured. */
 function symptomLines({ symptoms, services, failedChecks }: Assessment, nowMs: number): ImpactLine[] {
-  const measured = services.map((impact) => `service/${impact.measured.service}`);
+  const measuredSubjects = services.map((impact) => `service/${impact.measured.service}`);
   const byTitle = Multimap.of(symptoms, ({ onset }) =>
-    measured.includes(onset.subject) ? [] : [onset.wording?.title ?? onset.subject],
+    measuredSubjects.includes(onset.subject) ? [] : [onset.wording?.title ?? onset.subject],
   );
   const lines = [...byTitle].map(
     ([title, spans]): ImpactLine => ({
@@ -139,9 +139,9 @@ function lostConnectionCaveats({ graph, totalFailures, observed }: Assessment, {
   const components = graph.components();
   const isDescribed = (name: string) =>
     totalFailures.some(
-      ({ componentKind }) => componentKind in totalFailureLines && isOneOf(name, componentKind),
+      ({ componentKind }) => componentKind in totalFailureLines && isComponentKind(name, componentKind),
     );
-  const isBypassed = (name: string) => isProxyInKernel && isOneOf(name, 'kube-proxy');
+  const isBypassed = (name: string) => isProxyInKernel && isComponentKind(name, 'kube-proxy');
   const proxyBlindSpots = observed.blindSpots.filter(
     ({ hides, observer }) =>
       hides === 'services' &&

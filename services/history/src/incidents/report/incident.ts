@@ -9,8 +9,8 @@ import { intervalOf, type Span } from '../model/spans.js';
 import { conditionText, notesOf, remediesOf } from './advice.js';
 import { notableServerStalls } from './api-line.js';
 import { headlineOf } from './headline.js';
-import { impactOf } from './impact.js';
-import { numberedSteps } from './steps.js';
+import { describeImpact } from './impact.js';
+import { buildTimelineSteps } from './steps.js';
 
 /**
  * The maximum lengths of the lists in a stored incident. Totals in the report's text are computed before the
@@ -20,7 +20,7 @@ const servicesMax = 20;
 const intervalsMax = 50;
 const timelinesMax = 10;
 const timelineIntervalsMax = 20;
-const openMax = 20;
+const openConditionsMax = 20;
 const subjectsMax = 100;
 
 export type Report = Omit<Incident, 'id' | 'gaps'>;
@@ -29,7 +29,7 @@ export type Report = Omit<Incident, 'id' | 'gaps'>;
 export function reportOf(assessment: Assessment, model: ClusterModel): Report {
   const { graph, progress, state, servedMs } = assessment;
   const { title, failure } = headlineOf(assessment);
-  const steps = numberedSteps(assessment);
+  const steps = buildTimelineSteps(assessment);
   const stepCount = graph.links.size + (graph.omission?.stepCount ?? 0);
   const takeoverMs = progress.recovery && Math.max(graph.startMs, progress.recovery.timeMs);
   const recoveredMs = servedMs ?? (state === 'ongoing' ? undefined : takeoverMs);
@@ -42,7 +42,7 @@ export function reportOf(assessment: Assessment, model: ClusterModel): Report {
     repairedMs: progress.open.length > 0 ? undefined : progress.repairedMs,
     effect: { failure, ...effectOf(assessment, model) },
     lastMs: graph.lastMs,
-    open: [...new Set(progress.open.map(conditionText))].slice(0, openMax),
+    open: [...new Set(progress.open.map(conditionText))].slice(0, openConditionsMax),
     down: progress.open.filter(({ type }) => type === 'down').map(({ name }) => name),
     isStale: assessment.isStale || undefined,
     stepCount,
@@ -76,7 +76,7 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
     .flatMap((service) => service.ports)
     .sort((a, b) => priority(b) - priority(a));
   return {
-    ...impactOf(assessment, model),
+    ...describeImpact(assessment, model),
     noWrites: limitIntervals(api.writes),
     noReads: limitIntervals(api.reads),
     unmeasured: limitIntervals(spansIn(observed.api, 'not-observed')),

@@ -70,14 +70,14 @@ function describeClientFailure(
 }
 
 function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): string {
-  const operations = failures.reduce(
+  const failedOperations = failures.reduce(
     (sum, sample) => sum + (sample.method === 'client' ? sample.failed - (sample.stalled ?? 0) : 0),
     0,
   );
   const findings = [
     noPod.length > 0 && 'it had no working pod',
-    operations > 0 && `${pluralize(operations, 'client operation')} failed`,
-    operations === 0 && failures.some(({ stalled = 0 }) => stalled > 0) && 'the client stalled',
+    failedOperations > 0 && `${pluralize(failedOperations, 'client operation')} failed`,
+    failedOperations === 0 && failures.some(({ stalled = 0 }) => stalled > 0) && 'the client stalled',
     // The kernel may refuse or forward connections before a kube-proxy can count them.
     failed > 0 &&
       `at least ${pluralize(failed, 'connection')} failed${succeeded > 0 ? ` while ${succeeded} succeeded` : ''}`,
@@ -117,16 +117,16 @@ function describeUnattributed(
   const down = ports.flatMap((port) => spansIn(port, 'down'));
   const methods = new Set(down.flatMap(({ evidence }) => evidence));
   if (methods.size === 1 && methods.has('components')) return [];
-  const isEmpty = methods.has('endpoints');
+  const hasNoEndpoints = methods.has('endpoints');
   const namespace = isAbout(graph.root, 'app', 'container') ? graph.root.name.split('/')[0] : undefined;
   // An unused Service that had no pod before is only reported if a workload in its namespace is broken.
   const isRelevant =
     methods.size > 1 ||
     service.startsWith(`${namespace}/`) ||
     down.some(({ fromMs }) => fromMs > graph.startMs);
-  if (isEmpty && !isRelevant) return [];
+  if (hasNoEndpoints && !isRelevant) return [];
   const subject = servicesText([service]);
-  const outage = `${subject} had ${isEmpty ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
+  const outage = `${subject} had ${hasNoEndpoints ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
   return [
     { subject, severity: 'unattributed', lengthMs: lengthOf(outages, nowMs), text: unattributed(outage) },
   ];
@@ -169,10 +169,10 @@ function isKnownUp(
   const isUp = (port: TargetStates) =>
     spansIn(port, 'up').length > 0 &&
     spansIn(port, 'not-observed').every((span) => lengthOf([span], nowMs) <= sampleGapMs);
-  const isBlind = observed.blindSpots.some(({ hides }) => hides !== 'api');
+  const hasBlindSpot = observed.blindSpots.some(({ hides }) => hides !== 'api');
   const isReported = graph.eventsAbout(service).some((event) => isAbout(event, 'app'));
   // A scenario sees failures that are not measured here, such as HTTP errors.
-  return !isBlind && !isReported && failedChecks.length === 0 && ports.every(isUp);
+  return !hasBlindSpot && !isReported && failedChecks.length === 0 && ports.every(isUp);
 }
 
 /** Returns caveats about what the Service measurements cannot show. */
@@ -180,7 +180,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
   const { services, observed, failedChecks } = assessment;
   const userServices = observed.services.filter(({ service }) => !(service in builtInNames));
   const unharmed = userServices.filter(({ outages }) => outages.length === 0);
-  const idle = unharmed.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
+  const idleServices = unharmed.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
   const retried = observed.services.reduce((sum, service) => sum + service.retried, 0);
   const upperBounds = services
     .filter(({ possiblyDown }) => lengthOf(possiblyDown, nowMs) >= 2 * simultaneousMs)
@@ -192,7 +192,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
   return [
     ...upperBounds,
     retried > 0 && `kube-proxy retried ${pluralize(retried, 'connection')} that Kubernetes would have failed`,
-    idle.length > 0 && `No traffic to ${servicesText(idle)} was observed`,
+    idleServices.length > 0 && `No traffic to ${servicesText(idleServices)} was observed`,
     userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
     unharmed.some(({ hasTraffic }) => hasTraffic) &&
       'A successful connection does not rule out application errors or slow responses',

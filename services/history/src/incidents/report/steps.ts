@@ -42,24 +42,24 @@ function stepText(event: Event, graph: IncidentGraph): string {
   const { isPowerOff, includesPods, targets } = graph.root;
   const [healEvent] = graph.events('fault.healed');
   const text = eventText(event);
-  const isActive = is(graph.root, 'fault.injected') && event.timeMs < (healEvent?.timeMs ?? forever);
-  if (!isActive || !includesPods) return text;
+  const isFaultActive = is(graph.root, 'fault.injected') && event.timeMs < (healEvent?.timeMs ?? forever);
+  if (!isFaultActive || !includesPods) return text;
   if (isPowerOff && targets.includes(event.name)) {
     if (is(event, 'component.stopping')) return 'loses power';
     if (is(event, 'component.ended')) return 'is powered off: connections to its node get no response';
   }
   const { instance } = event;
-  const isSpared =
+  const isSharedProxy =
     isAbout(event, 'proxy') && targets.includes(nodeOfProxy(instance)) && !targets.includes(instance);
-  return isSpared ? `${text} (for the other nodes, which share this kube-proxy on one host)` : text;
+  return isSharedProxy ? `${text} (for the other nodes, which share this kube-proxy on one host)` : text;
 }
 
 /** Converts an incident's events to the numbered timeline of its report. */
-export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
-  const main = new Set(graph.omission === undefined ? outcomes : [graph.root, ...outcomes]);
-  for (const event of main) {
+export function buildTimelineSteps({ graph, outcomes }: Assessment): IncidentStep[] {
+  const mainChain = new Set(graph.omission === undefined ? outcomes : [graph.root, ...outcomes]);
+  for (const event of mainChain) {
     const [link] = graph.links.get(event) ?? [];
-    if (link !== undefined) main.add(link.cause);
+    if (link !== undefined) mainChain.add(link.cause);
   }
   // Clocks differ, so an effect is shown no earlier than its causes.
   const shownMs = new Map<Event, number>();
@@ -69,13 +69,13 @@ export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
       Math.max(event.timeMs, ...links.map(({ cause }) => shownMs.get(cause) ?? cause.timeMs)),
     );
   }
-  const keepsMain = graph.omission === undefined && main.size <= stepsMax / 2;
-  const stepsPerEnd = Math.floor((stepsMax - (keepsMain ? main.size : 0)) / 2);
+  const keepsMainChain = graph.omission === undefined && mainChain.size <= stepsMax / 2;
+  const stepsPerEnd = Math.floor((stepsMax - (keepsMainChain ? mainChain.size : 0)) / 2);
   const retainedEvents = [...shownMs]
     .sort(([, a], [, b]) => a - b)
     .filter(
       ([event], index, { length }) =>
-        length <= stepsMax || index < stepsPerEnd || index >= length - stepsPerEnd || (keepsMain && main.has(event)),
+        length <= stepsMax || index < stepsPerEnd || index >= length - stepsPerEnd || (keepsMainChain && mainChain.has(event)),
     );
   const stepNumbers = new Map(retainedEvents.map(([event], index) => [event, index + 1]));
   return retainedEvents.map(([event, timeMs], index) => ({
@@ -92,6 +92,6 @@ export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
     inferred: event.inferred === true,
     wait: event.wait,
     traceId: traceIdOf(event.trace),
-    isMain: main.has(event),
+    isMain: mainChain.has(event),
   }));
 }

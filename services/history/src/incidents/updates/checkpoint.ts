@@ -9,7 +9,7 @@ import { type PastStates, pastStatesOf, shortened, withPastStates } from './past
 import {
   type EvidenceItem,
   itemsBefore,
-  neededItems,
+  findNeededItems,
   type RetainedEvidence,
   selectRetained,
   withoutItems,
@@ -65,10 +65,10 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
   const oldestMs = Math.min(atMs, ...tracked.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
   const expectedConclusions = serializeConclusions(analysis, tracked, atMs);
-  const needed = neededItems(analysis, tracked, evidenceFromMs);
+  const requiredItems = findNeededItems(analysis, tracked, evidenceFromMs);
   const wasPinned = new Set(previous.pinned.flat());
   let { evidence } = analysis.model;
-  const removableItems = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !needed.has(item)));
+  const removableItems = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !requiredItems.has(item)));
   const [retried = [], ...pinned] = previous.pinned.map((batch) => batch.filter((item) => removableItems.has(item)));
   for (const batch of [retried, [...removableItems].filter((item) => !wasPinned.has(item))]) {
     if (batch.length === 0) continue;
@@ -99,13 +99,13 @@ function serializeConclusions(
     actions,
     api.writes,
     api.reads,
-    api.ofServers,
+    api.byServer,
     measurements.api.spans,
     membershipsOf('etcd-raft', events, evidence.components),
   ];
-  const later = { fromMs: atMs, toMs: forever };
+  const laterPeriod = { fromMs: atMs, toMs: forever };
   return JSON.stringify(
-    [tracked.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, later))],
+    [tracked.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, laterPeriod))],
     // The position of a record changes when earlier records are removed.
     (key, value) => (key === 'arrival' ? undefined : value),
   );

@@ -28,7 +28,7 @@ export function withShorterCrashLoops(evidence: Evidence, context: Context): Evi
   const { tracked, analyze } = context;
   const currentOmissions = tracked.map(({ assessment }) => assessment.graph.omission);
   const unchanged = { ...evidence, omissions: currentOmissions.flatMap((omission) => omission ?? []) };
-  const middles = tracked.map((incident) => middleOf(incident, context));
+  const middles = tracked.map((incident) => removableMiddleOf(incident, context));
   if (middles.every((middle) => middle === undefined)) return unchanged;
   const reduced = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
   const planned = middles.flatMap((middle, index) => middle?.omission ?? currentOmissions[index] ?? []);
@@ -60,7 +60,7 @@ const isPartOfLoop = (event: Event): boolean =>
   isAbout(event, 'container', 'endpoint', 'proxy') ||
   is(event, 'pod.ready', 'pod.notReady', 'app.affected', 'app.failing', 'app.recovered');
 
-function middleOf(
+function removableMiddleOf(
   { assessment: { graph, progress, services } }: Tracked,
   { records, beforeMs }: Context,
 ): { readonly items: readonly EvidenceItem[]; readonly omission: Omission } | undefined {

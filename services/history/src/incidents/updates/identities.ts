@@ -1,5 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { type IncidentArchive, type ArchiveEntry, isListed, isOpen } from '../archive.js';
+import { type IncidentArchive, type ArchiveEntry, isNotWithdrawn, isOpen } from '../archive.js';
 import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
 import { covers, forever, widened } from '../model/spans.js';
@@ -19,7 +19,7 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
     ({ summary, finalMs = forever }) => summary.startMs >= originMs && finalMs >= atMs,
   );
   const recent = incidents.filter(({ incident }) => incident.startMs >= originMs);
-  const matches = match(recent, candidates);
+  const matches = matchToEntries(recent, candidates);
   const ids = new Map<ExplainedIncident, number>();
   for (const explainedIncident of recent) {
     const { incident, marks, finalMs } = explainedIncident;
@@ -34,11 +34,11 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
     const effect = entry !== undefined && entry.summary.effect === undefined ? undefined : incident.effect;
     archive.put({ id, ...incident, effect }, { marks, finalMs });
   }
-  const matched = new Set(matches.values());
-  for (const entry of candidates.filter((candidate) => !matched.has(candidate) && !isLegacy(candidate))) {
+  const matchedEntries = new Set(matches.values());
+  for (const entry of candidates.filter((candidate) => !matchedEntries.has(candidate) && !isLegacy(candidate))) {
     const successor = successorOf(entry, recent);
     const mergedInto = successor && ids.get(successor);
-    const isUnchanged = !isListed(entry) && (mergedInto ?? entry.mergedInto) === entry.mergedInto;
+    const isUnchanged = !isNotWithdrawn(entry) && (mergedInto ?? entry.mergedInto) === entry.mergedInto;
     const lastReport = isUnchanged ? undefined : await archive.read(entry.summary.id);
     if (lastReport === undefined) continue;
     const notes = [mergedInto === undefined ? withdrawalNote : `It was merged into incident ${mergedInto}.`];
@@ -49,8 +49,8 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
   }
   for (const { summary, marks } of archivedEntries) {
     // An open incident whose first steps have expired cannot be recomputed, so its state becomes unknown.
-    const lost = summary.startMs < originMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
-    if (lost !== undefined) archive.put({ ...lost, state: 'unknown' }, { marks });
+    const staleIncident = summary.startMs < originMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
+    if (staleIncident !== undefined) archive.put({ ...staleIncident, state: 'unknown' }, { marks });
   }
   return matches.size < ids.size;
 }
@@ -59,12 +59,12 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
  * Finds the archive entry of each incident. Visible entries are matched first. A merged or withdrawn entry is
  * reused if a merge or a withdrawal is undone.
  */
-function match(
+function matchToEntries(
   incidents: readonly ExplainedIncident[],
   candidates: readonly ArchiveEntry[],
 ): Map<ExplainedIncident, ArchiveEntry> {
   const matches = new Map<ExplainedIncident, ArchiveEntry>();
-  for (const entries of [candidates.filter(isListed), candidates.filter((entry) => !isListed(entry))]) {
+  for (const entries of [candidates.filter(isNotWithdrawn), candidates.filter((entry) => !isNotWithdrawn(entry))]) {
     const unmatched = new Set(entries);
     const matchBy = (findEntries: (explainedIncident: ExplainedIncident) => readonly ArchiveEntry[]) => {
       for (const explainedIncident of incidents.filter((other) => !matches.has(other))) {
@@ -96,7 +96,7 @@ function successorOf(entry: ArchiveEntry, incidents: readonly ExplainedIncident[
     marks: [firstMark = ''],
   } = entry;
   const exactMatch = incidents.find(({ marks }) => marks.includes(firstMark));
-  if (exactMatch !== undefined || !isListed(entry)) return exactMatch;
+  if (exactMatch !== undefined || !isNotWithdrawn(entry)) return exactMatch;
   // The event of an unexplained API stall disappears when its cause is found.
   const ownsStall = ({ incident }: ExplainedIncident) =>
     summary.subjects.includes('api/all') &&

@@ -60,14 +60,14 @@ export function shortened(past: PastStates): PastStates {
 }
 
 /** Combines the stored states before `past.untilMs` with the new measurements after that time. */
-export function withPastStates(past: PastStates, measured: Measurements): Measurements {
-  const later = { fromMs: past.untilMs, toMs: forever };
-  const unobserved: StateSpan[] = [{ ...later, state: 'not-observed', evidence: [] }];
+export function withPastStates(past: PastStates, measurements: Measurements): Measurements {
+  const laterPeriod = { fromMs: past.untilMs, toMs: forever };
+  const unobserved: StateSpan[] = [{ ...laterPeriod, state: 'not-observed', evidence: [] }];
   const appendCurrent = (earlierStates: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
     ...earlierStates,
-    spans: concatSpans(earlierStates.spans, clipSpans(currentStates?.spans ?? unobserved, later)),
+    spans: concatSpans(earlierStates.spans, clipSpans(currentStates?.spans ?? unobserved, laterPeriod)),
   });
-  const merged = (earlierStates: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
+  const mergeTargets = (earlierStates: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
     const allTargets = [...earlierStates, ...currentStates];
     // A Service has one unnamed port until a sample names its ports.
     const namedTargets = allTargets.some(({ port }) => port !== undefined)
@@ -75,34 +75,34 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
       : allTargets;
     return [...new Map(namedTargets.map((states) => [states.port ?? states.target, states])).values()].map(
       (states) => {
-        const matches = ({ target, port = states.port }: TargetStates) =>
+        const isSameTarget = ({ target, port = states.port }: TargetStates) =>
           target === states.target && port === states.port;
-        const pastMatch = earlierStates.find(matches);
+        const pastMatch = earlierStates.find(isSameTarget);
         return pastMatch === undefined
           ? states
-          : appendCurrent({ ...states, spans: pastMatch.spans }, currentStates.find(matches));
+          : appendCurrent({ ...states, spans: pastMatch.spans }, currentStates.find(isSameTarget));
       },
     );
   };
   const pastPorts = Multimap.of(past.ports, ({ target }) => [target]);
   return {
-    ...measured,
-    api: appendCurrent(past.api, measured.api),
-    gateways: merged(past.gateways, measured.gateways).sort((a, b) => b.target.localeCompare(a.target)),
-    services: measured.services.map((service) => ({
+    ...measurements,
+    api: appendCurrent(past.api, measurements.api),
+    gateways: mergeTargets(past.gateways, measurements.gateways).sort((a, b) => b.target.localeCompare(a.target)),
+    services: measurements.services.map((service) => ({
       ...service,
-      ports: merged(pastPorts.list(`service/${service.service}`), service.ports),
+      ports: mergeTargets(pastPorts.list(`service/${service.service}`), service.ports),
     })),
-    blindSpots: [...past.blindSpots, ...measured.blindSpots.filter(({ toMs }) => toMs >= past.untilMs)],
+    blindSpots: [...past.blindSpots, ...measurements.blindSpots.filter(({ toMs }) => toMs >= past.untilMs)],
   };
 }
 
-function concatSpans(earlierStates: readonly StateSpan[], later: readonly StateSpan[]): StateSpan[] {
+function concatSpans(earlierStates: readonly StateSpan[], laterSpans: readonly StateSpan[]): StateSpan[] {
   const last = earlierStates.at(-1);
-  const [first] = later;
+  const [first] = laterSpans;
   if (last === undefined || last.state !== first?.state || last.isPartial !== first.isPartial) {
-    return [...earlierStates, ...later];
+    return [...earlierStates, ...laterSpans];
   }
   const evidence = [...new Set([...last.evidence, ...first.evidence])].sort();
-  return [...earlierStates.slice(0, -1), { ...last, toMs: first.toMs, evidence }, ...later.slice(1)];
+  return [...earlierStates.slice(0, -1), { ...last, toMs: first.toMs, evidence }, ...laterSpans.slice(1)];
 }

@@ -76,25 +76,25 @@ export function withRetained(retainedEvidence: RetainedEvidence, recent: Evidenc
   const services = new Map(recent.services.map((service) => [service.service, service]));
   for (const oldService of retainedEvidence.services) {
     const current = services.get(oldService.service);
-    services.set(oldService.service, current === undefined ? oldService : joinedService(oldService, current));
+    services.set(oldService.service, current === undefined ? oldService : mergeService(oldService, current));
   }
   return {
     ...recent,
     omissions: retainedEvidence.omissions,
     records: retainedEvidence.records.concat(recent.records),
-    apiConnections: joinedSamples(retainedEvidence.apiConnections, recent.apiConnections),
+    apiConnections: mergeConnectionCounts(retainedEvidence.apiConnections, recent.apiConnections),
     services: [...services.values()],
   };
 }
 
-function joinedSamples(
+function mergeConnectionCounts(
   oldSamples: readonly ConnectionCount[] = [],
   recent: readonly ConnectionCount[] = [],
 ): ConnectionCount[] {
   return oldSamples.concat(recent).sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function joinedService(oldService: ServiceAvailability, recent: ServiceAvailability): ServiceAvailability {
+function mergeService(oldService: ServiceAvailability, recent: ServiceAvailability): ServiceAvailability {
   const points = <Point extends { readonly timeMs: number }>(
     earlier: readonly Point[] = [],
     later: readonly Point[] = [],
@@ -103,13 +103,13 @@ function joinedService(oldService: ServiceAvailability, recent: ServiceAvailabil
     ...recent,
     endpoints: points(oldService.endpoints, recent.endpoints),
     backends: points(oldService.backends, recent.backends),
-    connections: joinedSamples(oldService.connections, recent.connections),
-    observations: joinedSamples(oldService.observations, recent.observations),
+    connections: mergeConnectionCounts(oldService.connections, recent.connections),
+    observations: mergeConnectionCounts(oldService.observations, recent.observations),
   };
 }
 
 /** Returns the items that the tracked incidents consist of, and those that later events may refer to. */
-export function neededItems(
+export function findNeededItems(
   analysis: Analysis,
   tracked: Analysis['incidents'],
   beforeMs: number,
@@ -117,20 +117,20 @@ export function neededItems(
   const { records, apiConnections = [] } = analysis.model.evidence;
   const apiOutages = mergeSpans(
     tracked
-      .flatMap(({ assessment: { api } }) => [...api.writes, ...api.reads, ...api.ofServers, ...api.slow])
+      .flatMap(({ assessment: { api } }) => [...api.writes, ...api.reads, ...api.byServer, ...api.slow])
       .map((span) => widened(span, simultaneousMs)),
   );
   return new Set<EvidenceItem>([
-    ...neededRecords(analysis, tracked, beforeMs),
+    ...findNeededRecords(analysis, tracked, beforeMs),
     ...records.filter(
       (record) => isAbout(record, 'api') && apiOutages.some((span) => covers(span, record.timeMs)),
     ),
     ...apiConnections.filter((sample) => apiOutages.some((span) => overlap(span, sample))),
-    ...neededSamples(analysis, tracked, beforeMs),
+    ...findNeededSamples(analysis, tracked, beforeMs),
   ]);
 }
 
-function neededRecords(
+function findNeededRecords(
   { model, ownerOf }: Analysis,
   tracked: Analysis['incidents'],
   beforeMs: number,
@@ -140,9 +140,9 @@ function neededRecords(
   const unowned = model.events.filter((event) => ownerOf(event) === undefined);
   // A cause reference resolves to the latest event of its kind and subject. Retain that event, or the
   // reference would wrongly match an older event in a tracked incident.
-  const latest = new Map(unowned.map((event) => [`${event.kind} ${event.subject}`, event]));
+  const latestEvents = new Map(unowned.map((event) => [`${event.kind} ${event.subject}`, event]));
   const successors = [...trackedEvents].flatMap((event) =>
-    roleOf(event) === 'reaction' ? (latest.get(`${event.kind} ${event.subject}`) ?? []) : [],
+    roleOf(event) === 'reaction' ? (latestEvents.get(`${event.kind} ${event.subject}`) ?? []) : [],
   );
   const jobAttempts = unowned.filter(
     ({ isJobAttempt, timeMs }) => isJobAttempt && timeMs > beforeMs - recurrenceMs,
@@ -161,7 +161,7 @@ function neededRecords(
     .concat(sightings);
 }
 
-function neededSamples(
+function findNeededSamples(
   { measurements }: Analysis,
   tracked: Analysis['incidents'],
   beforeMs: number,
@@ -180,12 +180,12 @@ function neededSamples(
     );
     const successes = samples.filter(({ failed, toMs }) => failed === 0 && toMs < beforeMs);
     // The latest success of each port shows that earlier outages are over.
-    const latest = new Map(successes.map((sample) => [`${sample.port} ${sample.method}`, sample]));
+    const latestSuccesses = new Map(successes.map((sample) => [`${sample.port} ${sample.method}`, sample]));
     return [
       ...serviceImpacts.flatMap(({ failures }) => failures),
       ...successes.filter((sample) => outages.some((span) => overlap(span, sample))),
       ...samples.filter(({ retried, toMs }) => retried && exposures.some((span) => covers(span, toMs))),
-      ...latest.values(),
+      ...latestSuccesses.values(),
       // Retain one success per incident, because its report says whether the Service had any traffic.
       ...tracked.flatMap(({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? []),
     ];

@@ -74,9 +74,9 @@ export class StepStore {
 
   async #write(cursor: Cursor | undefined, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
     const times = records.map(({ timeMs }) => timeMs);
-    const [oldest] = this.#log.segments();
+    const [oldestSegment] = this.#log.segments();
     await this.#log.append({ fromMs: Math.min(...times), toMs: Math.max(...times), cursor }, body);
-    if (this.#log.segments()[0] !== oldest) this.clearCache();
+    if (this.#log.segments()[0] !== oldestSegment) this.clearCache();
     this.#cache?.records.push(...records);
   }
 }

@@ -6,7 +6,7 @@ import { detectionMs } from '../model/tolerances.js';
 import { advanceCheckpoint, analyzeFrom, type Checkpoint, emptyCheckpoint } from './checkpoint.js';
 
 /** A checkpoint stays this far behind the present, so that most delayed records do not invalidate it. */
-const lagMs = 30_000;
+const checkpointLagMs = 30_000;
 const checkpointEveryMs = 15_000;
 /** A backlog is processed in slices of about this many records, within these durations. */
 const slice = { records: 500, minMs: 60_000, maxMs: 1_800_000 };
@@ -42,7 +42,7 @@ interface Change {
 
 /** Whether evidence with this time may be too old for the latest checkpoint. */
 export function isLate(timeMs: number, nowMs: number): boolean {
-  return timeMs < nowMs - lagMs + detectionMs;
+  return timeMs < nowMs - checkpointLagMs + detectionMs;
 }
 
 /** The earliest time that a record may describe. An unobserved exit can be anywhere in its range. */
@@ -85,21 +85,21 @@ export class IncidentTracker {
     let recordCount = 0;
     for (let checkpoint = startCheckpoint; ; await this.#source.pause()) {
       const sinceMs = checkpoint.evidenceFromMs;
-      const untilMs = Math.min(nowMs, sliceEndMs(recordTimes, checkpoint.atMs + lagMs));
-      const isLast = untilMs === nowMs;
+      const untilMs = Math.min(nowMs, sliceEndMs(recordTimes, checkpoint.atMs + checkpointLagMs));
+      const isLastSlice = untilMs === nowMs;
       records = records.filter(({ timeMs }) => timeMs >= sinceMs);
       const recent = { ...(await this.#source.surroundings({ sinceMs, untilMs })), records, nowMs };
-      const analysis = analyzeFrom(checkpoint, isLast ? recent : evidenceAsOf(untilMs, recent));
+      const analysis = analyzeFrom(checkpoint, isLastSlice ? recent : evidenceAsOf(untilMs, recent));
       recordCount += analysis.model.evidence.records.length;
-      const atMs = untilMs - lagMs;
+      const atMs = untilMs - checkpointLagMs;
       for (const { assessment: _assessment, ...explained } of analysis.incidents) {
-        if (isLast || explained.finalMs < atMs) incidents.push(explained);
+        if (isLastSlice || explained.finalMs < atMs) incidents.push(explained);
       }
       if (atMs >= checkpoint.atMs + checkpointEveryMs) {
         checkpoint = advanceCheckpoint(checkpoint, analysis, atMs);
         this.#checkpoints = thinned([...this.#checkpoints, checkpoint], nowMs);
       }
-      if (!isLast) continue;
+      if (!isLastSlice) continue;
       incidents.sort((a, b) => a.incident.startMs - b.incident.startMs);
       return { originMs: startCheckpoint.originMs, atMs: startCheckpoint.atMs, incidents, recordCount };
     }

@@ -1,4 +1,4 @@
-import { type Counter, readExportSettings, type OtlpPost, otlpClient } from '@kubelab/telemetry';
+import { type Counter, readExportSettings, type OtlpPost, createOtlpClient } from '@kubelab/telemetry';
 import { waitForAbort, DiskError } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
 import { type FollowResult, readLinesAfter, formatPosition, parsePosition } from '../follow.js';
@@ -22,7 +22,7 @@ const retryAfterMaxMs = 300_000;
  * How often the export position is saved. After a crash, the lines since the last save are exported again.
  */
 const saveEveryMs = 5_000;
-const overrunQuietMs = 60_000;
+const overrunWarningEveryMs = 60_000;
 
 type Context = Pick<RecorderContext, 'world' | 'telemetry' | 'folder' | 'otel' | 'stopping'>;
 
@@ -33,7 +33,7 @@ type Context = Pick<RecorderContext, 'world' | 'telemetry' | 'folder' | 'otel' |
 export async function startExport(
   context: Context,
   store: LogStore,
-  connect = otlpClient,
+  connect = createOtlpClient,
 ): Promise<{ readonly done: Promise<void> } | undefined> {
   const { world, telemetry, folder, otel } = context;
   const { log } = telemetry;
@@ -67,7 +67,7 @@ class Exporter {
   #offsets: readonly LogOffset[];
   #savedMs = 0;
   #isFailing = false;
-  #overrunQuietUntilMs = 0;
+  #nextOverrunWarningAtMs = 0;
 
   constructor(dependencies: ExporterDependencies, offsets: readonly LogOffset[]) {
     this.#dependencies = dependencies;
@@ -146,8 +146,8 @@ class Exporter {
 
   #reportOverrun(): void {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
-    if (nowMs < this.#overrunQuietUntilMs) return;
-    this.#overrunQuietUntilMs = nowMs + overrunQuietMs;
+    if (nowMs < this.#nextOverrunWarningAtMs) return;
+    this.#nextOverrunWarningAtMs = nowMs + overrunWarningEveryMs;
     this.#dependencies.telemetry.log.warn(
       {},
       'log lines were removed from the history before they could be exported',

@@ -37,7 +37,7 @@ interface Tail {
  * Streams the in-memory logs of simulated containers to history-0, which stores them.
  * packages/history/src/container-logs.ts has the protocol.
  */
-export function memoryLogShipment(dependencies: Dependencies): WireService {
+export function createMemoryLogService(dependencies: Dependencies): WireService {
   return {
     stream: { [containerLogsMethod]: (stream) => ship(dependencies, stream) },
     authorize: requireOperator,

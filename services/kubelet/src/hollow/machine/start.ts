@@ -1,24 +1,24 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
 import { type ComponentConfig, nodeFaultService, type RunningComponent } from '@kubelab/component';
-import { type MayChange, noBytes, serveWire, type WireService } from '@kubelab/wire';
+import { type MaybeLive, noBytes, serveWire, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { Backoff } from '../../pod/containers/backoff.js';
 import { podDns } from '../../pod/sources/dns.js';
 import { PodSyncLoop } from '../../pod/sync-loop.js';
 import { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
-import { kubeletPage } from '../../streaming/pages.js';
+import { httpEndpointHandler } from '../../streaming/pages.js';
 import { streamingHandlers } from '../../streaming/service.js';
 import { createHollowLogHandler } from '../hollow-logs.js';
 import { HollowNodes } from '../hollow-nodes.js';
 import { reportHollowUsage } from '../hollow-usage.js';
 import { requireApiserver } from '../only-apiservers.js';
 import type { SimulatedMachine } from './contract.js';
-import { memoryLogShipment } from './log-shipment.js';
+import { createMemoryLogService } from './log-shipment.js';
 import { sampleUsage } from './usage.js';
-import { machineVolumes } from './volumes.js';
+import { setUpSimulatedVolumes } from './volumes.js';
 
 interface MachineKubeletConfig extends ComponentConfig {
-  readonly apiservers: MayChange<readonly Address[]>;
+  readonly apiservers: MaybeLive<readonly Address[]>;
   readonly containerRestartBackoffMs: number;
   /** Whether the pods' Events are written. Default: true. */
   readonly withEvents?: boolean;
@@ -52,11 +52,11 @@ export async function startKubeletOn(
     allocatable: capacity,
     manifestDirectory: undefined,
     dnsOf: async (pod) => podDns(pod, machine.clusterDns, ''),
-    simulatedVolumes: (pod, sources) => machineVolumes(machine, pod, sources),
+    simulatedVolumes: (pod, sources) => setUpSimulatedVolumes(machine, pod, sources),
     readSimulatedVolume: async (directory, path) => machine.readFile?.(`${directory}/${path}`),
   });
-  const logs = memoryLogShipment({ world, runtime, podOf: (key) => podSyncLoop.pod(key) });
-  const services = [kubeletService(world, machine, podSyncLoop), podSyncLoop.inspection(), logs, config.debug];
+  const logService = createMemoryLogService({ world, runtime, podOf: (key) => podSyncLoop.pod(key) });
+  const services = [createKubeletService(world, machine, podSyncLoop), podSyncLoop.createInspectionService(), logService, config.debug];
   if (machine.faults !== undefined) services.push(nodeFaultService(machine.faults));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const wheel = new TimingWheel(world);
@@ -85,7 +85,7 @@ export async function startKubeletOn(
   };
 }
 
-function kubeletService(
+function createKubeletService(
   world: World,
   { nodeName, runtime }: SimulatedMachine,
   podSyncLoop: PodSyncLoop,
@@ -94,7 +94,7 @@ function kubeletService(
   const nodes = new Map([[nodeName, node]]);
   return {
     unary: {
-      'kubelet.page': kubeletPage(() => podSyncLoop.pods()),
+      'kubelet.page': httpEndpointHandler(() => podSyncLoop.pods()),
       'kubelet.stats': () => ({ head: reportHollowUsage(nodes, world.clock.nowMs()), payload: noBytes }),
     },
     stream: {

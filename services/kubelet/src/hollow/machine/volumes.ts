@@ -13,7 +13,7 @@ export const podFolder = (uid: string): string => `/var/lib/kubelet/pods/${uid}`
  * Sets up a pod's volumes on a simulated machine, and returns their paths by volume name. Rejects with
  * ConfigError if a volume's source is missing or unsupported.
  */
-export async function machineVolumes(
+export async function setUpSimulatedVolumes(
   machine: SimulatedMachine,
   pod: Pod,
   sources: EnvSources,

@@ -69,7 +69,7 @@ export class Admission {
         reason: 'PodOSNotSupported',
         message: "Failed to admit pod as the OS field doesn't match node OS",
       };
-    const matches = await this.#matchesNode(pod);
+    const matchesNode = await this.#matchesNode(pod);
     // Count the pods that a previous kubelet started: they run, but have no allocation yet.
     for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
       const runningPod = this.#findActivePod(`${namespace}/${name}`, uid);
@@ -78,7 +78,7 @@ export class Admission {
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const problem =
       (isCritical(pod) ? undefined : this.#shortage(pod)) ??
-      (matches ? undefined : predicateRejection('NodeAffinity')) ??
+      (matchesNode ? undefined : predicateRejection('NodeAffinity')) ??
       (this.#areHostPortsFree(pod) ? undefined : predicateRejection('NodePorts'));
     if (problem === undefined) allocations.adopt(pod);
     return problem;
@@ -87,9 +87,9 @@ export class Admission {
   /** Reads the Node from the API, because a pod may be bound right after a change of the labels. */
   async #matchesNode(pod: Pod): Promise<boolean> {
     const { client, nodeName } = this.#dependencies;
-    const matches = compileRequiredAffinity(pod);
-    if (matches === undefined || nodeName === undefined || isStaticPod(pod)) return true;
-    return matches(await client.for<Node>(nodeKind).get(undefined, nodeName));
+    const matchesAffinity = compileRequiredAffinity(pod);
+    if (matchesAffinity === undefined || nodeName === undefined || isStaticPod(pod)) return true;
+    return matchesAffinity(await client.for<Node>(nodeKind).get(undefined, nodeName));
   }
 
   #shortage(pod: Pod): Rejection | undefined {

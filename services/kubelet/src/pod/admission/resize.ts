@@ -75,7 +75,7 @@ export class Allocations {
       .filter(([otherUid]) => otherUid !== uid)
       .map(([, allocation]) => allocation.used);
     const pending = isStaticPod(pod)
-      ? infeasible('In-place resize of static-pods is not supported')
+      ? infeasibleProblem('In-place resize of static-pods is not supported')
       : resizeProblem(podRequestsOf(pod), { otherPodRequests, allocatable: this.#allocatable });
     if (pending !== undefined) {
       this.#allocationsByUid.set(uid, { ...currentAllocation, pending });
@@ -154,7 +154,7 @@ export function resizeProblem(
   const tooLarge = resourceChecks.filter(({ requested, capacity }) => requested > capacity).at(-1);
   if (tooLarge !== undefined) {
     const { name, requested, capacity } = tooLarge;
-    return infeasible(
+    return infeasibleProblem(
       `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`,
     );
   }
@@ -167,7 +167,7 @@ export function resizeProblem(
   return undefined;
 }
 
-function infeasible(message: string): ResizeProblem {
+function infeasibleProblem(message: string): ResizeProblem {
   return { reason: 'Infeasible', message };
 }
 
@@ -224,14 +224,14 @@ function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Resources>): Pod {
       : { ...container, resources: containerAmounts };
   };
   const { initContainers } = spec;
-  const init = initContainers === undefined ? {} : { initContainers: initContainers.map(withAllocated) };
+  const initContainersField = initContainers === undefined ? {} : { initContainers: initContainers.map(withAllocated) };
   return {
     ...pod,
     spec: {
       ...spec,
       resources: amounts.get(wholePod),
       containers: spec.containers.map(withAllocated),
-      ...init,
+      ...initContainersField,
     },
   };
 }
@@ -255,8 +255,8 @@ export function actuatedFromStatus(pod: Pod, container: Container): Resources {
 export function resizeStep(container: Container, actuated: Resources): 'none' | 'update' | 'restart' {
   const changedResources = ['cpu', 'memory'].filter((name) =>
     (['limits', 'requests'] as const).some((kind) => {
-      const [now, actuatedAmount] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
-      return quantityValue(now) !== quantityValue(actuatedAmount);
+      const [allocatedAmount, actuatedAmount] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
+      return quantityValue(allocatedAmount) !== quantityValue(actuatedAmount);
     }),
   );
   if (changedResources.length === 0) return 'none';
@@ -276,8 +276,8 @@ export function resizeStepInPod(
   const limits = { ...actuated.pod.limits, ...actuated.container.limits };
   const step = resizeStep(withPodLimits(pod, container), { ...actuated.container, limits });
   if (step !== 'none') return step;
-  const isSame =
+  const isUnchanged =
     resizeStep(container, actuated.container) === 'none' &&
     deepEqual(pod.spec?.resources?.limits, actuated.pod.limits);
-  return isSame ? 'none' : 'update';
+  return isUnchanged ? 'none' : 'update';
 }

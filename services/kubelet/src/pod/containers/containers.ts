@@ -34,7 +34,7 @@ import type { Backoff } from './backoff.js';
 import { ContainerSteps } from './container-steps.js';
 import { postStartMsMax, runHook } from './hooks.js';
 import { ensureImages, unmetRetryMs } from './image-puller.js';
-import { linuxContainer } from './linux-config.js';
+import { toLinuxContainerConfig } from './linux-config.js';
 import { restarts } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
@@ -95,7 +95,7 @@ export class ContainerManager {
     switch (action.do) {
       case 'remove':
         await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
-        podState.messages.delete(action.run.id);
+        podState.terminationMessages.delete(action.run.id);
         return Number.POSITIVE_INFINITY;
       case 'finish':
         if (prepared.pod.spec?.containers.includes(container))
@@ -172,7 +172,7 @@ export class ContainerManager {
       return false;
     }
     try {
-      const { resources, podResources } = linuxContainer(pod, container);
+      const { resources, podResources } = toLinuxContainerConfig(pod, container);
       await runtime.UpdateContainerResources?.(run.id, resources, podResources);
       containerState.actuated = container.resources ?? {};
       containerState.actuatedOfPod = pod.spec?.resources ?? {};
@@ -252,7 +252,7 @@ export class ContainerManager {
       args: expand(container.args),
       workingDir: container.workingDir,
       envs: { POD_NAME: pod.metadata.name, NODE_NAME: pod.spec?.nodeName ?? '', ...envs },
-      mounts: await this.#mounts(context, envs, attempt),
+      mounts: await this.#prepareMounts(context, envs, attempt),
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
@@ -262,7 +262,7 @@ export class ContainerManager {
       stdin: container.stdin === true,
       stdinOnce: container.stdinOnce === true,
       tty: container.tty === true,
-      linux: linuxContainer(pod, container, await this.#pidTarget(context)),
+      linux: toLinuxContainerConfig(pod, container, await this.#pidTarget(context)),
     };
   }
 
@@ -281,7 +281,7 @@ export class ContainerManager {
   }
 
   /** Returns the mounts of the volumes and of the run's termination log. */
-  async #mounts(
+  async #prepareMounts(
     { pod, container, sandbox, volumes }: ContainerContext,
     envs: Readonly<Record<string, string>>,
     attempt: number,

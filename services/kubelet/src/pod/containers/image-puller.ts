@@ -153,7 +153,7 @@ async function presenceOf(
 ): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
   const { recordEvent } = dependencies;
   try {
-    const imageStatus = await inspect(dependencies, image, containerState);
+    const imageStatus = await inspectImage(dependencies, image, containerState);
     if (imageStatus === 'unpacking') return imageStatus;
     if (imageStatus === undefined) return 'absent';
     if (policy !== 'Always' && !(await mayUseCachedImage(dependencies, image, imageStatus))) return 'absent';
@@ -174,7 +174,7 @@ async function presenceOf(
  * Calls ImageStatus, which unpacks a loaded image on first use. Returns 'unpacking' after `unpackWaitMs`; the
  * call then continues in the background.
  */
-async function inspect(
+async function inspectImage(
   dependencies: ImagePullerDependencies,
   image: string,
   containerState: ContainerSyncState,
@@ -373,8 +373,8 @@ function formatProgress({
   readonly totalBytes: number;
 }): string {
   if (totalBytes === 0) return ''; // The registry has not responded yet.
-  const megabytes = (bytes: number) => (bytes / 1_000_000).toFixed(1);
-  return `: ${megabytes(doneBytes)} of ${megabytes(totalBytes)} MB`;
+  const toMegabytes = (bytes: number) => (bytes / 1_000_000).toFixed(1);
+  return `: ${toMegabytes(doneBytes)} of ${toMegabytes(totalBytes)} MB`;
 }
 
 /** Formats milliseconds as Go does: `532ms`, `2.1s`, `1m2.5s`. */

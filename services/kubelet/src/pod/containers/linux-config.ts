@@ -28,7 +28,7 @@ const hostnameLengthMax = 64;
  * Translates the pod's namespace settings into CRI terms. `dnsConfig` comes from podDns(). Throws
  * RuntimeError if the host name is too long. Pure.
  */
-export function linuxSandbox(
+export function toLinuxSandboxConfig(
   pod: Pod,
   { dnsConfig, domain = 'cluster.local' }: { readonly dnsConfig?: DnsConfig; readonly domain?: string } = {},
 ): LinuxPodSandboxConfig {
@@ -59,13 +59,13 @@ function hostNamesOf(
 ): Pick<LinuxPodSandboxConfig, 'hostname' | 'domain'> {
   const { hostnameOverride = '', subdomain = '', setHostnameAsFQDN } = spec ?? {};
   // A label of a host name has at most 63 characters, but a pod's name may have 253.
-  const label = (spec?.hostname || metadata.name).slice(0, 63).replace(/[-.]+$/, '');
+  const hostLabel = (spec?.hostname || metadata.name).slice(0, 63).replace(/[-.]+$/, '');
   const isQualified = subdomain !== '' && hostnameOverride === '';
   const domain = isQualified
     ? `${subdomain}.${metadata.namespace ?? 'default'}.svc.${clusterDomain}`
     : undefined;
   const hostname =
-    hostnameOverride || (isQualified && setHostnameAsFQDN === true ? `${label}.${domain}` : label);
+    hostnameOverride || (isQualified && setHostnameAsFQDN === true ? `${hostLabel}.${domain}` : hostLabel);
   if (hostname.length > hostnameLengthMax)
     throw new RuntimeError(
       `failed to construct FQDN from pod hostname and cluster domain, FQDN ${hostname} is too long (${hostnameLengthMax} characters is the max, ${hostname.length} characters requested)`,
@@ -77,13 +77,13 @@ function hostNamesOf(
  * Translates a container's security and resource settings into CRI terms. The container's settings
  * override those of the pod. Pure.
  */
-export function linuxContainer(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
+export function toLinuxContainerConfig(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
   const { securityContext: containerContext } = container;
   const podContext = pod.spec?.securityContext ?? {};
   const seccomp = containerContext?.seccompProfile ?? podContext.seccompProfile;
   return {
-    resources: linuxResources(withPodLimits(pod, container)),
-    podResources: pod.spec && linuxPodResources(pod.spec),
+    resources: toLinuxResources(withPodLimits(pod, container)),
+    podResources: pod.spec && toLinuxPodResources(pod.spec),
     securityContext: {
       privileged: containerContext?.privileged === true,
       runAsUser: containerContext?.runAsUser ?? podContext.runAsUser,
@@ -129,13 +129,13 @@ function profileOf(annotation: string): AppArmorProfile {
 }
 
 /** CPU shares only count between sibling cgroups, so the pod's cgroup needs the sum of its requests. */
-function linuxPodResources(spec: PodSpec): LinuxContainerResources {
+function toLinuxPodResources(spec: PodSpec): LinuxContainerResources {
   const limits = spec.resources?.limits ?? {};
-  return linuxResources({ resources: { limits, requests: podResources(spec, 'requests') } });
+  return toLinuxResources({ resources: { limits, requests: podResources(spec, 'requests') } });
 }
 
 /** Converts quantities into cgroup values in the same way as Kubernetes. */
-export function linuxResources({ resources }: Pick<Container, 'resources'>): LinuxContainerResources {
+export function toLinuxResources({ resources }: Pick<Container, 'resources'>): LinuxContainerResources {
   const { limits = {}, requests = {} } = resources ?? {};
   const shares = Math.floor(quantityValue(requests.cpu ?? limits.cpu) * 1024);
   const quota = Math.round(quantityValue(limits.cpu) * cpuPeriodMicros);

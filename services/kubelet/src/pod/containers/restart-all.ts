@@ -1,4 +1,4 @@
-import { type Container, mayRestartAll, type Pod } from '@kubelab/api';
+import { type Container, hasRestartAllRule, type Pod } from '@kubelab/api';
 import { type ContainerStatus, roundAnnotation } from '../../runtime/cri.js';
 import type { PodSyncState } from '../memory.js';
 import type { Runs } from '../status/runs.js';
@@ -14,12 +14,12 @@ import { restarts, ruleActionOf } from './restart-policy.js';
 export interface Round {
   readonly roundNumber: number;
   /** The latest runs of the containers that have not started in this round. */
-  readonly outdated: readonly ContainerStatus[];
+  readonly outdatedRuns: readonly ContainerStatus[];
   /** No container has been created in this round yet. */
   readonly isNew: boolean;
 }
 
-const firstRound: Round = { roundNumber: 0, outdated: [], isNew: false };
+const firstRound: Round = { roundNumber: 0, outdatedRuns: [], isNew: false };
 const roundNumberOf = (run: ContainerStatus) => Number(run.annotations?.[roundAnnotation] ?? 0);
 
 export function restartsAll(container: Container, { state, exitCode }: ContainerStatus): boolean {
@@ -29,13 +29,13 @@ export function restartsAll(container: Container, { state, exitCode }: Container
 /** Returns the pod's current round. Pure. */
 export function roundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined): Round {
   const isTerminating = pod.metadata.deletionTimestamp !== undefined || podState.failure !== undefined;
-  if (isTerminating || !mayRestartAll(pod)) return firstRound;
+  if (isTerminating || !hasRestartAllRule(pod)) return firstRound;
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   const allContainers = [...initContainers, ...containers];
-  const latest = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
-  const latestRoundNumber = Math.max(podState.round ?? 0, ...latest.map(roundNumberOf));
+  const latestRuns = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
+  const latestRoundNumber = Math.max(podState.round ?? 0, ...latestRuns.map(roundNumberOf));
   const exitedRunOf = ({ name }: Container) =>
-    latest.find(
+    latestRuns.find(
       (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === latestRoundNumber,
     );
   // When a pod completes, the kubelet stops its sidecars. Those exits must not trigger a new round.
@@ -49,6 +49,6 @@ export function roundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined
     return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });
   const roundNumber = needsNewRound ? latestRoundNumber + 1 : latestRoundNumber;
-  const outdated = latest.filter((run) => roundNumberOf(run) < roundNumber);
-  return { roundNumber, outdated, isNew: roundNumber > 0 && outdated.length === latest.length };
+  const outdatedRuns = latestRuns.filter((run) => roundNumberOf(run) < roundNumber);
+  return { roundNumber, outdatedRuns, isNew: roundNumber > 0 && outdatedRuns.length === latestRuns.length };
 }

@@ -15,9 +15,9 @@ export function restarts(
   container: Container,
   { exitCode }: Pick<ContainerStatus, 'exitCode'>,
 ): boolean {
-  const isIn = (containers: readonly Container[] = []) => containers.some(({ name }) => name === container.name);
-  if (isIn(spec?.ephemeralContainers)) return false;
-  if (exitCode === 0 && isIn(spec?.initContainers) && !isSidecar(container)) return false;
+  const isContainerIn = (containers: readonly Container[] = []) => containers.some(({ name }) => name === container.name);
+  if (isContainerIn(spec?.ephemeralContainers)) return false;
+  if (exitCode === 0 && isContainerIn(spec?.initContainers) && !isSidecar(container)) return false;
   const matchesRule = ruleActionOf(container, exitCode) !== undefined;
   const policy = container.restartPolicy ?? spec?.restartPolicy ?? 'Always';
   return matchesRule || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);

@@ -79,11 +79,11 @@ export function withPodLimits({ spec }: Pod, container: Container): Container {
 function needsPodLimit(pod: Pod, resource: string): boolean {
   const limit = pod.spec?.resources?.limits?.[resource];
   if (limit === undefined) return false;
-  const limited = (containers: readonly Container[] = []) =>
+  const applyPodLimits = (containers: readonly Container[] = []) =>
     containers.map((container) => withPodLimits(pod, container));
   const specWithLimits = {
-    containers: limited(pod.spec?.containers),
-    initContainers: limited(pod.spec?.initContainers),
+    containers: applyPodLimits(pod.spec?.containers),
+    initContainers: applyPodLimits(pod.spec?.initContainers),
   };
   return quantityValue(podResources(specWithLimits, 'limits')[resource]) > quantityValue(limit);
 }

@@ -52,7 +52,7 @@ export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvC
   const mergedConfig = {
     servers: [...new Set([...baseConfig.servers, ...(dnsConfig.nameservers ?? [])])],
     searches: [...new Set([...baseConfig.searches, ...(dnsConfig.searches ?? [])])],
-    options: mergedOptions(baseConfig.options, dnsConfig.options ?? []),
+    options: mergeOptions(baseConfig.options, dnsConfig.options ?? []),
   };
   return { ...withinLimits(mergedConfig), domain: cluster.domain };
 }
@@ -80,7 +80,7 @@ function parseResolvConf(text: string): DnsConfig {
 }
 
 /** The pod's options replace those of the same name. */
-function mergedOptions(
+function mergeOptions(
   baseOptions: readonly string[],
   podOptions: readonly PodDNSConfigOption[],
 ): readonly string[] {

@@ -106,13 +106,13 @@ export async function buildContainerEnv(
       throw new ConfigError(`${isConfigMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
     for (const [key, value] of Object.entries(data ?? {})) env[`${envSource.prefix ?? ''}${key}`] = value;
   }
-  for (const item of container.env ?? []) {
-    const { valueFrom } = item;
+  for (const envVar of container.env ?? []) {
+    const { valueFrom } = envVar;
     const value =
       valueFrom === undefined
-        ? expandVariables(item.value ?? '', env)
+        ? expandVariables(envVar.value ?? '', env)
         : await resolveValueFrom(pod, container, valueFrom, sources);
-    if (value !== undefined) env[item.name] = value;
+    if (value !== undefined) env[envVar.name] = value;
   }
   return env;
 }
@@ -163,9 +163,9 @@ export function resolveFieldRef(
   addresses: Pick<EnvSources, 'podIp' | 'podIps' | 'hostIp' | 'hostIps'>,
 ): string {
   const { metadata, spec } = pod;
-  const keyed = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);
-  if (keyed !== null)
-    return metadata[keyed[1] === 'labels' ? 'labels' : 'annotations']?.[keyed[2] ?? ''] ?? '';
+  const mapKeyMatch = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);
+  if (mapKeyMatch !== null)
+    return metadata[mapKeyMatch[1] === 'labels' ? 'labels' : 'annotations']?.[mapKeyMatch[2] ?? ''] ?? '';
   const formatMap = (values: Record<string, string> | undefined) =>
     Object.entries(values ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -217,14 +217,14 @@ export function resolveResourceFieldRef(
 /** Returns the variables for the services that exist when the container starts (docker-links style). */
 export function serviceEnv(pod: Pod, services: readonly Service[]): Record<string, string> {
   const env: Record<string, string> = {};
-  const linked = services.filter(({ metadata }) => {
+  const linkedServices = services.filter(({ metadata }) => {
     const isApiService = metadata.namespace === 'default' && metadata.name === 'kubernetes';
     return (
       isApiService ||
       (pod.spec?.enableServiceLinks !== false && metadata.namespace === pod.metadata.namespace)
     );
   });
-  for (const { metadata, spec } of linked) {
+  for (const { metadata, spec } of linkedServices) {
     const ip = spec?.clusterIP ?? '';
     const [firstPort] = spec?.ports ?? [];
     if (ip === '' || ip === 'None' || firstPort === undefined) continue;

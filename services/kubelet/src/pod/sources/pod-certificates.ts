@@ -22,7 +22,7 @@ interface Dependencies {
 }
 
 interface CertificateState {
-  issued?: Credential & { readonly refreshAtMs: number; readonly expiresAtMs: number };
+  issuedCredential?: Credential & { readonly refreshAtMs: number; readonly expiresAtMs: number };
   /**
    * The key for the next certificate. It is kept between attempts, because generating an RSA key takes
    * seconds.
@@ -56,20 +56,20 @@ export class PodCertificates implements CertificateSource {
     const nowMs = this.#dependencies.world.clock.nowMs();
     let problem = 'credential bundle is not issued yet';
     try {
-      const isDue = slot.refusal === undefined && nowMs >= (slot.issued?.refreshAtMs ?? 0);
-      if (isDue) await this.#syncRequest(pod, slot, source);
+      const needsCertificate = slot.refusal === undefined && nowMs >= (slot.issuedCredential?.refreshAtMs ?? 0);
+      if (needsCertificate) await this.#syncRequest(pod, slot, source);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = `while requesting a certificate: ${error.message}`;
     }
-    const { issued, refusal: message = problem } = slot;
-    if (issued === undefined) return message;
+    const { issuedCredential, refusal: message = problem } = slot;
+    if (issuedCredential === undefined) return message;
     // The pod keeps its old certificate, so that its containers are still probed and restarted.
-    if (slot.refusal !== undefined || nowMs >= issued.refreshAtMs + overdueAfterMs) {
-      const reason = nowMs >= issued.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
+    if (slot.refusal !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
+      const reason = nowMs >= issuedCredential.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
       this.#dependencies.events.record(pod, { type: 'Warning', reason, message });
     }
-    return issued;
+    return issuedCredential;
   }
 
   forget(uid: string): void {
@@ -91,7 +91,7 @@ export class PodCertificates implements CertificateSource {
       if (type === 'Denied' || type === 'Failed')
         slot.refusal = `PodCertificateRequest was permanently ${type.toLowerCase()}: reason="${reason}" message="${message}"`;
       if (type !== 'Issued') continue;
-      slot.issued = {
+      slot.issuedCredential = {
         key,
         chain,
         refreshAtMs: Date.parse(beginRefreshAt),

@@ -96,7 +96,7 @@ export class ServiceAccountTokens {
     if (typeof token !== 'string' || typeof expirationTimestamp !== 'string')
       throw new Error('the TokenRequest response contains no token');
     const expiresAtMs = Date.parse(expirationTimestamp);
-    const lifeMs = Math.min((expiresAtMs - startedAtMs) * renewAtFraction, ageMaxMs);
-    return { token, expiresAtMs, refreshAtMs: startedAtMs + lifeMs };
+    const refreshAfterMs = Math.min((expiresAtMs - startedAtMs) * renewAtFraction, ageMaxMs);
+    return { token, expiresAtMs, refreshAtMs: startedAtMs + refreshAfterMs };
   }
 }

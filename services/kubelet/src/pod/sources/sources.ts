@@ -18,23 +18,23 @@ export function createEnvSources(
     readonly certificates?: EnvSources['certificates'];
     readonly allocatable: Allocatable;
     readonly objects: ObjectCache;
-    readonly lastKnown: LastKnownSources;
+    readonly lastKnownSources: LastKnownSources;
     /** The time when the kubelet first saw the pod. */
     readonly knownSinceMs: number;
   },
   pod: Pod,
   sandbox: PodSandbox,
 ): EnvSources {
-  const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnown, knownSinceMs } = dependencies;
+  const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnownSources, knownSinceMs } = dependencies;
   const { namespace = 'default' } = pod.metadata;
   const readConfigMap = (name: string) =>
-    lastKnown.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
+    lastKnownSources.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
   const secret = (name: string) =>
-    lastKnown.read(`secret/${name}`, () => objects.secret(namespace, name, knownSinceMs));
+    lastKnownSources.read(`secret/${name}`, () => objects.secret(namespace, name, knownSinceMs));
   return {
     configMap: async (name) => {
-      const map = await readConfigMap(name);
-      return map && (map.data ?? {});
+      const configMapObject = await readConfigMap(name);
+      return configMapObject && (configMapObject.data ?? {});
     },
     secret: async (name) => {
       const secretObject = await secret(name);
@@ -45,22 +45,22 @@ export function createEnvSources(
         const secretObject = await secret(name);
         return secretObject && valuesToBytes(secretObject.data ?? {}, 'base64');
       }
-      const map = await readConfigMap(name);
-      return map && { ...valuesToBytes(map.data ?? {}, 'utf8'), ...valuesToBytes(map.binaryData ?? {}, 'base64') };
+      const configMapObject = await readConfigMap(name);
+      return configMapObject && { ...valuesToBytes(configMapObject.data ?? {}, 'utf8'), ...valuesToBytes(configMapObject.binaryData ?? {}, 'base64') };
     },
     claim: (name) =>
-      lastKnown.read(`claim/${name}`, () =>
+      lastKnownSources.read(`claim/${name}`, () =>
         ignoreNotFound(client.for<PersistentVolumeClaim>(claimKind).get(namespace, name)),
       ),
     persistentVolume: (name) =>
-      lastKnown.read(`volume/${name}`, () =>
+      lastKnownSources.read(`volume/${name}`, () =>
         ignoreNotFound(client.for<PersistentVolume>(persistentVolumeKind).get(undefined, name)),
       ),
     allocatable: dependencies.allocatable,
     serviceAccountToken: (source) =>
-      lastKnown.read(`token/${source.audience}/${source.expirationSeconds}`, () => tokens.get(pod, source)),
+      lastKnownSources.read(`token/${source.audience}/${source.expirationSeconds}`, () => tokens.get(pod, source)),
     trustBundles: (fieldSelector) =>
-      lastKnown.read(`trustBundles/${fieldSelector}`, () =>
+      lastKnownSources.read(`trustBundles/${fieldSelector}`, () =>
         objects.trustBundles(fieldSelector, knownSinceMs),
       ),
     certificates: dependencies.certificates,

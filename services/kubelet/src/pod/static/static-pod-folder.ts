@@ -43,7 +43,7 @@ interface PodFile {
 export class StaticPodFolder {
   readonly #options: FolderOptions;
   #files = new Map<string, PodFile>();
-  #logged = new Set<string>();
+  #loggedProblems = new Set<string>();
 
   constructor(options: FolderOptions) {
     this.#options = options;
@@ -51,7 +51,7 @@ export class StaticPodFolder {
 
   /** Returns the pods by their keys. Rejects with DiskError if the folder exists and cannot be listed. */
   async read(directory: string): Promise<Map<string, Pod>> {
-    const fileNames = await manifestNames(this.#options.world, directory);
+    const fileNames = await listManifestNames(this.#options.world, directory);
     const files = new Map<string, PodFile>();
     const pods = new Map<string, Pod>();
     const problems = new Set<string>();
@@ -66,9 +66,9 @@ export class StaticPodFolder {
       else pods.set(key, file.pod);
     }
     for (const error of problems)
-      if (!this.#logged.has(error)) this.#options.log.warn({ error }, 'a file does not define a static pod');
+      if (!this.#loggedProblems.has(error)) this.#options.log.warn({ error }, 'a file does not define a static pod');
     this.#files = files;
-    this.#logged = problems;
+    this.#loggedProblems = problems;
     return pods;
   }
 
@@ -107,7 +107,7 @@ export class StaticPodFolder {
  * Like Kubernetes, returns all names that do not begin with a dot. Those with a manifest's extension come
  * first, so that `web.bak` does not replace the pod of `web.yaml`.
  */
-async function manifestNames({ disk }: World, directory: string): Promise<string[]> {
+async function listManifestNames({ disk }: World, directory: string): Promise<string[]> {
   const fileNames = await disk.list(directory).catch((error: unknown) => {
     if (error instanceof DiskError && error.code === 'notFound') return [];
     throw error;
@@ -145,8 +145,8 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
   // For compatibility with earlier releases, pods without image volumes keep the fields that the API would
   // drop.
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
-  const [invalid] = validate(podKind, pod, undefined, '', warn, world);
-  if (invalid !== undefined) throw fileError(invalid.field, `${invalid.field}: ${invalid.message}`);
+  const [firstError] = validate(podKind, pod, undefined, '', warn, world);
+  if (firstError !== undefined) throw fileError(firstError.field, `${firstError.field}: ${firstError.message}`);
   const referenced = firstReferencedResource(pod);
   if (referenced === undefined) return pod;
   const violation = `static pods may not reference ${referenced}`;

@@ -119,7 +119,7 @@ export class StaticPods {
     if (podsWithoutMirror.length === 0) return;
     const node = await client.for<Node>(nodeKind).get(undefined, nodeName);
     for (const [, pod] of podsWithoutMirror)
-      await podClient.create(mirrorOf(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
+      await podClient.create(buildMirrorPod(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
   }
 
   /**
@@ -141,7 +141,7 @@ function isMirrorOf(apiPod: Pod, staticPod: Pod): boolean {
   return apiPod.metadata.annotations?.[mirrorAnnotation] === staticPod.metadata.uid;
 }
 
-function mirrorOf(pod: Pod, node: Node): Pod {
+function buildMirrorPod(pod: Pod, node: Node): Pod {
   const { uid: hash = '', resourceVersion: _version, ...metadata } = pod.metadata;
   const { name, uid = '' } = node.metadata;
   return {

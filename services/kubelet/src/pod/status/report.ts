@@ -129,11 +129,11 @@ export class StatusReporter {
     try {
       const target = { namespace, name, subresource: 'status' };
       const patch = { status: statusPatch(status) };
-      const limit = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
+      const deadlineOption = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
       const sentAtMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)
-        .patch(target, 'strategic', patch, { trace: podState.trace, signal: abortController.signal, ...limit });
+        .patch(target, 'strategic', patch, { trace: podState.trace, signal: abortController.signal, ...deadlineOption });
       recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
       podState.written = statusJson;
       podState.writtenVersion = updated.metadata.resourceVersion;
@@ -145,11 +145,11 @@ export class StatusReporter {
 
 /** Combines the runs of a pod's containers with the results of their probes and resizes. */
 export function viewsOf(pod: Pod, podState: PodSyncState, runs?: Runs): Map<string, ContainerView> {
-  const { outdated } = roundOf(pod, podState, runs);
+  const { outdatedRuns } = roundOf(pod, podState, runs);
   return new Map(
     containersOf(pod).map((container) => {
       const view = viewOf(container, podState, runs?.get(container.name) ?? []);
-      const isOutdated = outdated.some(({ name }) => name === container.name);
+      const isOutdated = outdatedRuns.some(({ name }) => name === container.name);
       return [
         container.name,
         isOutdated ? { ...view, isOutdated, waiting: view.waiting ?? restarting } : view,

@@ -34,8 +34,8 @@ export async function listRunsWithMessages(
     const withMessages = (runs.get(container.name) ?? []).map(async (run) => {
       if (run.state !== 'CONTAINER_EXITED') return run;
       const path = terminationLogOf(sandbox, container.name, run.attempt);
-      const message = podState.messages.get(run.id) ?? (await terminationMessage(world, container, run, path));
-      podState.messages.set(run.id, message);
+      const message = podState.terminationMessages.get(run.id) ?? (await terminationMessage(world, container, run, path));
+      podState.terminationMessages.set(run.id, message);
       return { ...run, message: [run.message, message].filter((text) => text !== '').join(': ') };
     });
     return [container.name, await Promise.all(withMessages)] as const;

@@ -1,7 +1,7 @@
 import {
   type Container,
   type ContainerState,
-  mayRestartAll,
+  hasRestartAllRule,
   type Pod,
   type PodCondition,
   type PodStatus,
@@ -57,17 +57,17 @@ const resizeConditions = ['PodResizePending', 'PodResizeInProgress'];
  * Conditions keep their transition time while their status is unchanged.
  */
 export function podStatus(pod: Pod, view: PodView): PodStatus {
-  const main = pod.spec?.containers ?? [];
-  const init = pod.spec?.initContainers ?? [];
+  const appContainers = pod.spec?.containers ?? [];
+  const initContainers = pod.spec?.initContainers ?? [];
   const previous = pod.status ?? {};
-  const initialized = unfinishedInitContainer(pod, view.containers) === undefined;
-  const phase = podPhase(pod, view, initialized);
+  const isPodInitialized = unfinishedInitContainer(pod, view.containers) === undefined;
+  const phase = podPhase(pod, view, isPodInitialized);
   const isTerminal = phase === 'Succeeded' || phase === 'Failed';
-  const waitingReason = initialized ? 'ContainerCreating' : 'PodInitializing';
-  const statuses = main.map((container) =>
+  const waitingReason = isPodInitialized ? 'ContainerCreating' : 'PodInitializing';
+  const statuses = appContainers.map((container) =>
     computeContainerStatus(container, view.containers.get(container.name), waitingReason),
   );
-  const initStatuses = init.map((container) =>
+  const initStatuses = initContainers.map((container) =>
     computeContainerStatus(container, view.containers.get(container.name), 'PodInitializing'),
   );
   // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
@@ -75,18 +75,18 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     ...computeContainerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
-  const sidecars = initStatuses.filter((_, index) => init[index] !== undefined && isSidecar(init[index]));
+  const sidecars = initStatuses.filter((_, index) => initContainers[index] !== undefined && isSidecar(initContainers[index]));
   const unready = [...sidecars, ...statuses].filter((status) => !status.ready).map((status) => status.name);
-  const incomplete = init
+  const incompleteInitNames = initContainers
     .filter((container) => !isInitialized(container, view.containers.get(container.name)))
     .map((container) => container.name);
-  const notReady =
+  const notReadyReason =
     isTerminal && phase === 'Succeeded'
       ? { reason: 'PodCompleted' }
       : isTerminal
         ? { reason: 'PodFailed' }
         : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` };
-  const containersProblem = unready.length === 0 && !isTerminal ? undefined : notReady;
+  const containersProblem = unready.length === 0 && !isTerminal ? undefined : notReadyReason;
   const podProblem = containersProblem ?? findReadinessGateProblem(pod);
   // Nothing is started in the sandbox of a pod that has terminated (KEP-3085).
   const hasSandbox = view.podIp !== undefined && !isTerminal;
@@ -94,20 +94,20 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     buildCondition('PodReadyToStartContainers', hasSandbox ? undefined : {}),
     buildCondition(
       'Initialized',
-      initialized
+      isPodInitialized
         ? phase === 'Succeeded'
           ? { status: 'True', reason: 'PodCompleted' }
           : undefined
         : {
             reason: 'ContainersNotInitialized',
-            message: `containers with incomplete status: [${incomplete.join(' ')}]`,
+            message: `containers with incomplete status: [${incompleteInitNames.join(' ')}]`,
           },
     ),
     buildCondition('Ready', podProblem),
     buildCondition('ContainersReady', containersProblem),
     buildCondition('PodScheduled', undefined),
     ...disruptionConditionsOf(view),
-    ...(mayRestartAll(pod) ? [restartConditionOf(view, isTerminal ? notReady : {})] : []),
+    ...(hasRestartAllRule(pod) ? [restartConditionOf(view, isTerminal ? notReadyReason : {})] : []),
     ...(isTerminal ? [] : resizeConditionsOf(view)),
   ];
   return {
@@ -123,7 +123,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
       ? {}
       : { podIP: view.podIp, podIPs: addressList(view.podIp, view.additionalPodIps) }),
     startTime: previous.startTime ?? timestamp(view.nowMs),
-    ...(init.length === 0 ? {} : { initContainerStatuses: initStatuses }),
+    ...(initContainers.length === 0 ? {} : { initContainerStatuses: initStatuses }),
     containerStatuses: statuses,
     ...(ephemeralStatuses.length === 0 ? {} : { ephemeralContainerStatuses: ephemeralStatuses }),
   };
@@ -136,10 +136,10 @@ function disruptionConditionsOf({ failure }: PodView): PodCondition[] {
   ];
 }
 
-function restartConditionOf({ isRestartingAll }: PodView, otherwise: { reason?: string }): PodCondition {
+function restartConditionOf({ isRestartingAll }: PodView, fallbackReason: { reason?: string }): PodCondition {
   const message = 'container exited with restart policy rule';
   const started = { status: 'True', reason: 'RestartAllContainersStarted', message };
-  return buildCondition('AllContainersRestarting', isRestartingAll ? started : otherwise);
+  return buildCondition('AllContainersRestarting', isRestartingAll ? started : fallbackReason);
 }
 
 /** Returns the allocated and the actuated amounts of a pod that sets pod-level resources (KEP-5419). */
@@ -233,29 +233,29 @@ function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowM
   });
 }
 
-function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
+function podPhase(pod: Pod, view: PodView, isPodInitialized: boolean): string {
   if (view.failure !== undefined) return 'Failed';
-  const latest = (container: Container) => view.containers.get(container.name)?.runs[0];
+  const latestRunOf = (container: Container) => view.containers.get(container.name)?.runs[0];
   const isOutdated = ({ name }: Container) => view.containers.get(name)?.isOutdated;
   const hasFailedInitContainer = (pod.spec?.initContainers ?? []).some((container) => {
-    const run = isOutdated(container) ? undefined : latest(container);
+    const run = isOutdated(container) ? undefined : latestRunOf(container);
     return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, container, run);
   });
   if (hasFailedInitContainer) return 'Failed';
-  if (!initialized) return 'Pending';
+  if (!isPodInitialized) return 'Pending';
   if (pod.spec?.containers.some(isOutdated)) return 'Running';
-  const runs = (pod.spec?.containers ?? []).map(latest);
+  const runs = (pod.spec?.containers ?? []).map(latestRunOf);
   if (runs.some((run) => run === undefined || run.state === 'CONTAINER_CREATED')) return 'Pending';
   const exitedRuns = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
   // The pod stays Running until its sidecars, which stop last, have exited too.
-  const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latest);
+  const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latestRunOf);
   const hasRunningSidecar = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
   if (hasRunningSidecar || exitedRuns.length < runs.length) return 'Running';
-  const isRestarted = (container: Container) => {
-    const run = latest(container);
+  const willRestart = (container: Container) => {
+    const run = latestRunOf(container);
     return run !== undefined && restarts(pod, container, run);
   };
-  if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(isRestarted))
+  if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(willRestart))
     return 'Running';
   return exitedRuns.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
 }

@@ -1,6 +1,6 @@
 import type { Container } from '@kubelab/api';
 import { DiskError, type World } from '@kubelab/world';
-import { logTail } from '../../log/reader.js';
+import { readLogTail } from '../../log/reader.js';
 import type { ContainerStatus, PodSandbox } from '../../runtime/cri.js';
 
 /**
@@ -32,7 +32,7 @@ export async function terminationMessage(
   const written = path === undefined ? '' : await readMessageFile(world, path);
   const fallsBackToLogs = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
   if (written !== '' || !fallsBackToLogs || run.logPath === '') return written;
-  const tail = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
+  const tail = new TextEncoder().encode(await readLogTail(world, run.logPath, logLinesMax));
   return new TextDecoder().decode(tail.subarray(-logBytesMax));
 }
 

@@ -50,7 +50,7 @@ export async function writePayload(
       if (path.includes('/')) await makeFolder(dirname(filePath), folderMode);
       await writeFile(filePath, bytes, { mode });
       await changeOwner(filePath, { uid, gid });
-      await chmod(filePath, modeFor(mode, gid)); // writeFile applies the umask.
+      await chmod(filePath, effectiveMode(mode, gid)); // writeFile applies the umask.
     }
   } catch (error) {
     await rm(newFolder, { recursive: true, force: true });
@@ -82,7 +82,7 @@ async function linkVisibleNames(directory: string, files: VolumeFiles): Promise<
   }
 }
 
-const modeFor = (mode: number, gid: number | undefined) => (gid === undefined ? mode : mode | 0o440);
+const effectiveMode = (mode: number, gid: number | undefined) => (gid === undefined ? mode : mode | 0o440);
 
 async function hasSameFiles(
   directory: string,
@@ -95,7 +95,7 @@ async function hasSameFiles(
   for (const [path, { data, mode, uid = folderStats.uid }] of files) {
     const stats = await stat(join(directory, path)).catch(ignoreMissing);
     if (stats?.uid !== uid || stats.gid !== (gid ?? stats.gid)) return false;
-    if ((stats.mode & 0o777) !== (modeFor(mode, gid) & 0o777)) return false;
+    if ((stats.mode & 0o777) !== (effectiveMode(mode, gid) & 0o777)) return false;
     if (!(await readFile(join(directory, path))).equals(data)) return false;
   }
   return true;

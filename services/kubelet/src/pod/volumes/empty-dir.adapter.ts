@@ -31,8 +31,8 @@ export async function emptyDirPathOf(
  */
 export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, allocatable: Allocatable): number {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  const isLimited = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
-  const containersLimit = spec !== undefined && isLimited ? podResources(spec, 'limits').memory : undefined;
+  const allHaveMemoryLimit = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
+  const containersLimit = spec !== undefined && allHaveMemoryLimit ? podResources(spec, 'limits').memory : undefined;
   const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? containersLimit, allocatable.memory]
     .map((size) => Math.ceil(quantityValue(size)))
     .filter((bytes) => bytes > 0);

@@ -24,8 +24,8 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     CharDevice: ['a character device', stats?.isCharacterDevice()],
     BlockDevice: ['a block device', stats?.isBlockDevice()],
   };
-  const [expectedType, matches] = checksByType[type] ?? ['of a known type', false];
-  return matches === true ? undefined : `hostPath type check failed: ${path} is not ${expectedType}`;
+  const [expectedType, matchesType] = checksByType[type] ?? ['of a known type', false];
+  return matchesType === true ? undefined : `hostPath type check failed: ${path} is not ${expectedType}`;
 }
 
 /**

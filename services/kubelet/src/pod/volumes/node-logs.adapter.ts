@@ -52,8 +52,8 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
   for (const mount of mounts.filter(({ hostPath }) => hostPath === root))
     for (const entry of await listEntries(varLog)) {
       const containerPath = posix.join(mount.containerPath, entry.name);
-      const isTaken = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
-      if (isTaken || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
+      const isAlreadyMounted = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
+      if (isAlreadyMounted || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
       // The mount point must exist, because the volume may be read-only.
       if (entry.isDirectory()) await makeFolder(`${root}/${entry.name}`);
       else await writeFile(`${root}/${entry.name}`, '', { flag: 'a' });
@@ -68,7 +68,7 @@ export class NodeLogs {
    * Maps each link to its log file. Undefined until the first update, which removes stale links from before a
    * kubelet restart.
    */
-  #linked: Map<string, string> | undefined;
+  #filesByLink: Map<string, string> | undefined;
   #root: string | undefined;
 
   /** Creates and removes links to match the current containers. Calls must not overlap. */
@@ -82,19 +82,19 @@ export class NodeLogs {
     if (this.#root === undefined) return;
     const desiredLinks = new Map<string, string>();
     if (pods.some(collectsLogs))
-      for (const [path, file] of await logFiles(sandboxes, containers))
+      for (const [path, file] of await findNewestLogFiles(sandboxes, containers))
         desiredLinks.set(`${this.#root}/${path}`, file);
-    const previousLinks = this.#linked;
+    const previousLinks = this.#filesByLink;
     for (const [path, file] of desiredLinks)
       if (previousLinks?.get(path) !== file && !(await replaceLink(file, path))) desiredLinks.delete(path);
     if (previousLinks === undefined || [...previousLinks.keys()].some((path) => !desiredLinks.has(path)))
       for (const name of podLogFolders) await removeStaleLinks(`${this.#root}/${name}`, desiredLinks);
-    this.#linked = desiredLinks;
+    this.#filesByLink = desiredLinks;
   }
 }
 
 /** Returns the newest file of each log, by its paths below the node's /var/log. */
-export async function logFiles(
+export async function findNewestLogFiles(
   sandboxes: readonly PodSandbox[],
   containers: readonly LoggedRun[],
 ): Promise<Map<string, string>> {
@@ -103,13 +103,13 @@ export async function logFiles(
     const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
     const fileNumbers = (await listEntries(container.logPath)).map(({ name }) => Number(name));
     if (sandbox === undefined || fileNumbers.length === 0) continue;
-    for (const path of linksOf(sandbox, container))
+    for (const path of linkPathsOf(sandbox, container))
       files.set(path, `${container.logPath}/${Math.max(...fileNumbers)}`);
   }
   return files;
 }
 
-function linksOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedRun): string[] {
+function linkPathsOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedRun): string[] {
   // Collectors expect an id of 64 hexadecimal digits. Kubernetes shortens long names in the same way.
   const hexId = createHash('sha256').update(id).digest('hex');
   return [

@@ -21,13 +21,13 @@ interface SourceContext {
   readonly fail: (reason: string) => ConfigError;
 }
 
-interface Item {
+interface KeyMapping {
   readonly key: string;
   readonly path: string;
   readonly mode?: number;
 }
 
-const modeDefault = 0o644;
+const defaultFileMode = 0o644;
 
 /** Returns the files that the kubelet writes to the volume, or undefined for other types of volumes. */
 export async function volumeFiles(
@@ -38,7 +38,7 @@ export async function volumeFiles(
   const files: VolumeFiles = new Map();
   const contextWithMode = (defaultMode: number | undefined) => ({
     ...dependencies,
-    defaultMode: defaultMode ?? modeDefault,
+    defaultMode: defaultMode ?? defaultFileMode,
   });
   if (configMap !== undefined) await addObjectFiles(files, 'configmap', configMap, contextWithMode(configMap.defaultMode));
   else if (secret !== undefined) {
@@ -78,7 +78,7 @@ async function addObjectFiles(
   kind: 'configmap' | 'secret',
   source: {
     readonly name?: string | undefined;
-    readonly items?: readonly Item[] | undefined;
+    readonly items?: readonly KeyMapping[] | undefined;
     readonly optional?: boolean | undefined;
   },
   { sources, fail, defaultMode }: SourceContext,
@@ -86,7 +86,7 @@ async function addObjectFiles(
   const { name = '', optional = false } = source;
   const data = await sources.readFiles(kind, name);
   if (data === undefined && !optional) throw fail(`${kind} "${name}" not found`);
-  const items: readonly Item[] = source.items?.length
+  const items: readonly KeyMapping[] = source.items?.length
     ? source.items
     : Object.keys(data ?? {}).map((key) => ({ key, path: key }));
   for (const { key, path, mode } of items) {

@@ -50,8 +50,8 @@ export async function changeOwner(path: string, { uid, gid }: VolumeOwner): Prom
     await chown(path, uid ?? -1, gid ?? -1);
   } catch (error) {
     if (systemCodeOf(error) !== 'EINVAL') throw error;
-    const ids = [uid === undefined ? [] : `runAsUser ${uid}`, gid === undefined ? [] : `fsGroup ${gid}`];
-    const message = `${ids.flat().join(' or ')} is outside the ID range that /etc/subuid and /etc/subgid give this cluster's user`;
+    const idDescriptions = [uid === undefined ? [] : `runAsUser ${uid}`, gid === undefined ? [] : `fsGroup ${gid}`];
+    const message = `${idDescriptions.flat().join(' or ')} is outside the ID range that /etc/subuid and /etc/subgid give this cluster's user`;
     throw Object.assign(new Error(message, { cause: error }), { code: 'EINVAL' });
   }
 }

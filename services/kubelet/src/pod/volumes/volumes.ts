@@ -124,8 +124,8 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
   await world.disk.makeDirectory(path.slice(0, path.lastIndexOf('/')), { private: true });
   await makeEmptyDir(path, owner);
   if (medium !== 'Memory' || (await isInUse?.(path))) return path;
-  const isNew = await mountMemoryVolume(world, path, memoryVolumeBytes(pod, volume, sources.allocatable));
-  if (isNew && owner.gid !== undefined) await applyFsGroup(path, owner.gid, 'Always');
+  const isNewMount = await mountMemoryVolume(world, path, memoryVolumeBytes(pod, volume, sources.allocatable));
+  if (isNewMount && owner.gid !== undefined) await applyFsGroup(path, owner.gid, 'Always');
   return path;
 }
 
@@ -141,9 +141,9 @@ async function makeNestedMountPoints(
 ): Promise<void> {
   const managedVolumeNames = new Set((spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name));
   for (const { volumeMounts = [] } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])])
-    for (const outer of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
+    for (const outerMount of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
       for (const innerMount of volumeMounts) {
-        const outerPrefix = `${outer.mountPath.replace(/\/+$/, '')}/`;
+        const outerPrefix = `${outerMount.mountPath.replace(/\/+$/, '')}/`;
         const relativePath = innerMount.mountPath.slice(outerPrefix.length);
         if (
           !innerMount.mountPath.startsWith(outerPrefix) ||

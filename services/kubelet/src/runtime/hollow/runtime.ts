@@ -14,7 +14,7 @@ import {
 } from '../cri.js';
 import type { ContainerStats } from '../cri-stats.js';
 import type { Image } from '../process/images.js';
-import { addressAt, nextAddress } from '../process/network.js';
+import { addressAt, nextFreeAddressIndex } from '../process/network.js';
 import type { SimulatedLog, SimulatedRuntime } from './contract.js';
 import { type Annotations, type HollowLifecycle, lifecycleOf, missingImagesAnnotation } from './life.js';
 import type { TimingWheel, WheelEntry } from './timing-wheel.js';
@@ -50,7 +50,7 @@ export class HollowRuntime implements SimulatedRuntime {
   readonly #sandboxes = new Map<string, HollowSandbox>();
   readonly #usedAddresses = new Set<string>();
   #onExit: (sandbox: PodSandbox) => void = () => {};
-  #lastAddress = 1;
+  #lastAddressIndex = 1;
 
   constructor(options: HollowRuntimeOptions) {
     this.#options = options;
@@ -90,11 +90,11 @@ export class HollowRuntime implements SimulatedRuntime {
 
   #takeAddress(): string {
     const { podCidr } = this.#options;
-    const index = nextAddress(podCidr, this.#usedAddresses, this.#lastAddress);
+    const index = nextFreeAddressIndex(podCidr, this.#usedAddresses, this.#lastAddressIndex);
     const address = index === undefined ? undefined : addressAt(podCidr, index);
     if (index === undefined || address === undefined)
       throw new RuntimeError(`no IP addresses available in range set: ${podCidr}`);
-    this.#lastAddress = index;
+    this.#lastAddressIndex = index;
     return address;
   }
 
@@ -141,8 +141,8 @@ export class HollowRuntime implements SimulatedRuntime {
   #addContainer(status: ContainerStatus): HollowContainer {
     const hollowSandbox = this.#sandboxes.get(status.podSandboxId);
     if (hollowSandbox === undefined) throw new RuntimeError(`sandbox "${status.podSandboxId}" not found`);
-    const life = lifecycleOf(hollowSandbox.sandbox.annotations, status.name, status.attempt);
-    const container = { status, life, startedMs: 0, end: undefined };
+    const lifecycle = lifecycleOf(hollowSandbox.sandbox.annotations, status.name, status.attempt);
+    const container = { status, life: lifecycle, startedMs: 0, end: undefined };
     hollowSandbox.containers.set(status.id, container);
     return container;
   }
@@ -247,8 +247,8 @@ export class HollowRuntime implements SimulatedRuntime {
 
   /** Treats every command as the readiness probe, which succeeds once `ready-delay` is over. */
   async ExecSync(containerId: string): Promise<ExecResult> {
-    const { startedMs, life } = this.#requireContainer(containerId);
-    const isReady = this.#options.world.clock.monotonicMs() - startedMs >= life.readyMs;
+    const { startedMs, life: lifecycle } = this.#requireContainer(containerId);
+    const isReady = this.#options.world.clock.monotonicMs() - startedMs >= lifecycle.readyMs;
     return { exitCode: isReady ? 0 : 1, output: isReady ? '' : 'not ready yet', timedOut: false };
   }
 
@@ -283,8 +283,8 @@ export class HollowRuntime implements SimulatedRuntime {
 
   /** The log consists of the setting `log`, dated at the container's start. */
   logOf(containerId: string): SimulatedLog {
-    const { life, status } = this.#findContainer(containerId) ?? {};
-    const texts = life === undefined || life.log === '' ? [] : life.log.replace(/\n$/, '').split('\n');
+    const { life: lifecycle, status } = this.#findContainer(containerId) ?? {};
+    const texts = lifecycle === undefined || lifecycle.log === '' ? [] : lifecycle.log.replace(/\n$/, '').split('\n');
     const timeMs = status?.startedAtMs ?? 0;
     return { dropped: 0, lines: texts.map((text) => ({ timeMs, stream: 'stdout', text })) };
   }

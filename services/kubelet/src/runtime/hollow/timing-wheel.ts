@@ -58,7 +58,7 @@ export class TimingWheel {
   }
 
   #runDue(): void {
-    for (const now = this.#currentTick(); this.#lastTick < now && this.#spokes.size > 0; ) {
+    for (const currentTick = this.#currentTick(); this.#lastTick < currentTick && this.#spokes.size > 0; ) {
       this.#lastTick += 1;
       const spoke = this.#spokes.get(this.#lastTick);
       this.#spokes.delete(this.#lastTick);

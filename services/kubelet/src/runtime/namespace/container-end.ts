@@ -2,7 +2,7 @@
 
 import { monitorFiles } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
-import { logTail } from '../../log/reader.js';
+import { readLogTail } from '../../log/reader.js';
 import { hasSingleId } from '../../machine/user-ids.adapter.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import type { Inventory } from '../inventory.js';
@@ -14,7 +14,7 @@ import { cgroupNameOf, readInitProcess, readBundle } from './container.js';
 import { sendStopSignal } from './host/host.adapter.js';
 import { killContainerProcesses } from './host/strays.adapter.js';
 import type { SandboxFile } from './records.js';
-import { killedWaitMs } from './sandbox.js';
+import { killTimeoutMs } from './sandbox.js';
 import { killRecordedProcesses } from './started.js';
 import { singleIdMessage } from './user.js';
 
@@ -41,16 +41,16 @@ export async function stopContainer(
   const directory = inventory.containerDirectory(id);
   const graceDeadlineMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
-  const init = await readInitProcess(world, directory);
+  const initProcess = await readInitProcess(world, directory);
   // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it has no
   // handler for the stop signal, it runs until SIGKILL.
-  if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, bundle?.stopSignal ?? '');
+  if (timeoutMs > 0 && initProcess !== undefined) sendStopSignal(initProcess.pid, bundle?.stopSignal ?? '');
   while (timeoutMs > 0 && world.clock.monotonicMs() < graceDeadlineMs) {
     if (!(await isRunning())) return;
     await world.timers.sleep(stopPollMs);
   }
-  if (init !== undefined) await world.processes.signal(init, 'SIGKILL');
-  const killDeadlineMs = world.clock.monotonicMs() + killedWaitMs;
+  if (initProcess !== undefined) await world.processes.signal(initProcess, 'SIGKILL');
+  const killDeadlineMs = world.clock.monotonicMs() + killTimeoutMs;
   // Wait until the shim has recorded the exit.
   while (await isRunning()) {
     await world.timers.sleep(stopPollMs);
@@ -83,21 +83,21 @@ export async function observeExit(
   await killExecs(world, directory, 'SIGTERM');
   await waitForLogDrain(world, directory);
   const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
-  const kills = (await cgroups?.oomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
+  const oomKills = (await cgroups?.countOomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
   const exitCode = exitText === undefined || exitText === '' ? 137 : Number(exitText);
-  const lacksIds =
+  const failedOnUnmappedId =
     exitCode !== 0 &&
     hasSingleId() &&
-    idErrorPattern.test(await logTail(world, `${directory}/log`, logLinesMax));
+    idErrorPattern.test(await readLogTail(world, `${directory}/log`, logLinesMax));
   const currentFile = inventory.findContainer(id) ?? file;
   if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
   const exitedFile: ContainerFile = {
     ...currentFile,
     exitCode,
-    oomKilled: exitCode !== 0 && (currentFile.oomKilled === true || kills > 0),
+    oomKilled: exitCode !== 0 && (currentFile.oomKilled === true || oomKills > 0),
     finishedAtMs: world.clock.nowMs(),
     interrupted,
-    ...(lacksIds ? { endMessage: singleIdMessage(config) } : {}),
+    ...(failedOnUnmappedId ? { endMessage: singleIdMessage(config) } : {}),
   };
   await inventory.save(id, exitedFile);
   return exitedFile;

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { monitorFiles, type Spec } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
-import { isWithin, lockedOptions, mountTable } from '../../machine/mount-table.adapter.js';
+import { isWithin, findLockedOptions, readMountTable } from '../../machine/mount-table.adapter.js';
 import { hasSingleId, isInUserNamespace } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type Mount, RuntimeError } from '../cri.js';
-import { imageVolumeFolder } from '../image-volume.adapter.js';
+import { resolveImageVolumeFolder } from '../image-volume.adapter.js';
 import { readJson, readRecord, readText, writeRecord, writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { recordedProcess } from '../recorded.js';
@@ -21,8 +21,8 @@ import { rootfsName, rootfsOf } from './rootfs.js';
 import { shmPathOf } from './sandbox.js';
 import { seccompProfileOf } from './seccomp.js';
 import { runScriptFile } from './shell.js';
-import { capabilitiesOf, needsNestedUserNamespace, ociSpec, userNamespacePath } from './spec.js';
-import { assertIdsExist, identityOf } from './user.js';
+import { capabilitiesOf, needsNestedUserNamespace, buildOciSpec, userNamespacePath } from './spec.js';
+import { assertIdsExist, resolveIdentity } from './user.js';
 import { firstHostIdOf } from './user-namespace.js';
 import { podFiles, volumeMounts } from './volume-mounts.js';
 
@@ -91,7 +91,7 @@ export async function prepareContainer(
   const protection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
   const mounts = await Promise.all(protection.mounts.map((mount) => withImageFolder(node, mount, directory)));
   const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
-  const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts, layered: rootfs.layered });
+  const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts, overlayFolders: rootfs.overlayFolders });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
@@ -133,17 +133,17 @@ async function withImageFolder({ images }: NodeContext, mount: Mount, directory:
   if (mount.image === undefined) return mount;
   const image = await images.present(mount.image.reference);
   if (image?.rootfs !== undefined) await images.unpacked.use(image.rootfs, directory);
-  return { ...mount, hostPath: await imageVolumeFolder(mount.image, image) };
+  return { ...mount, hostPath: await resolveImageVolumeFolder(mount.image, image) };
 }
 
 async function volumesOf(
   { config, directory, sandbox, pause }: ContainerTarget,
   { rootfs = '', volumes = [] }: Image,
 ) {
-  const table = await mountTable();
+  const table = await readMountTable();
   const mounts = config.mounts.map(async (mount) => ({
-    locked:
-      mount.readonly === true ? await lockedOptions(table, mount.subPath?.volume ?? mount.hostPath) : [],
+    lockedMountOptions:
+      mount.readonly === true ? await findLockedOptions(table, mount.subPath?.volume ?? mount.hostPath) : [],
     ...mount,
   }));
   const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await resolveFolderInRoot(rootfs, path) }));
@@ -175,12 +175,12 @@ async function volumesOf(
 async function buildBundle(
   node: NodeContext,
   { config, directory, sandbox, pause, targetPid }: ContainerTarget,
-  filesystem: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
+  filesystem: Pick<Parameters<typeof buildOciSpec>[0], 'image' | 'volumes' | 'overlayFolders'>,
 ): Promise<Bundle> {
   const { world, cgroups } = node;
   const { user: imageUser = '', rootfs = '' } = filesystem.image;
   const securityContext = config.linux?.securityContext;
-  const identity = await identityOf(world, { context: securityContext, imageUser, rootfs, container: config.name });
+  const identity = await resolveIdentity(world, { context: securityContext, imageUser, rootfs, container: config.name });
   assertIdsExist(identity, sandbox);
   if (securityContext?.apparmorLocalhost !== undefined && !securityContext.privileged) await assertAppArmor(world);
   const capabilities = capabilitiesOf(securityContext, node.capabilities);
@@ -198,7 +198,7 @@ async function buildBundle(
     firstHostIdOf(sandbox) !== undefined || needsNestedUserNamespace(identity, hasSingleId());
   const runtime: OciRuntime = hasUserNamespace || needsNodev ? { name: 'built-in' } : node.ociRuntime;
   const cgroupKey = [sandbox.id, cgroupNameOf(config)] as const;
-  const spec = ociSpec({
+  const spec = buildOciSpec({
     config,
     sandbox,
     pausePid: pause.pid,
@@ -223,7 +223,7 @@ async function buildBundle(
  */
 async function allowsWritableSysfs(): Promise<boolean> {
   if (!isInUserNamespace()) return true;
-  return (await mountTable()).some(({ path, options }) => path === '/sys' && options.includes('rw'));
+  return (await readMountTable()).some(({ path, options }) => path === '/sys' && options.includes('rw'));
 }
 
 /** Rejects if the machine has no AppArmor, because crun would silently ignore the profile. */

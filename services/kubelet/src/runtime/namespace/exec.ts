@@ -23,18 +23,18 @@ export async function execInContainer(
   { command, tty }: { readonly command: readonly string[]; readonly tty: boolean },
 ): Promise<CommandStreams> {
   const { world } = dependencies;
-  const [bundle, init] = await Promise.all([
+  const [bundle, initProcess] = await Promise.all([
     readBundle(world, containerDirectory),
     readInitProcess(world, containerDirectory),
   ]);
-  if (bundle === undefined || init === undefined) throw new RuntimeError('the container is not running');
+  if (bundle === undefined || initProcess === undefined) throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;
   const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
   const process = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
   const directory = `${containerDirectory}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
-    const argv = await buildExecCommand(dependencies, bundle, { directory, process, pid: init.pid });
+    const argv = await buildExecCommand(dependencies, bundle, { directory, process, pid: initProcess.pid });
     // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
     // container.
     const options = { argv, env: {}, workingDirectory: '/', tty: false, killSignal: 'SIGTERM' } as const;
@@ -84,11 +84,11 @@ export async function execSyncInContainer(
   const completion = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
   completion.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
   let timedOut = false;
-  const limit = timers.setTimeout(() => {
+  const timeoutTimer = timers.setTimeout(() => {
     timedOut = true;
     streams.close();
   }, timeoutMs);
-  const exitCode = await streams.exited.finally(() => limit.cancel());
+  const exitCode = await streams.exited.finally(() => timeoutTimer.cancel());
   await new Promise<unknown>((resolve, reject) => {
     const drainTimer = timers.setTimeout(() => resolve(undefined), drainTimeoutMs);
     completion.then(resolve, reject).finally(() => drainTimer.cancel());

@@ -11,7 +11,7 @@ import {
   UnsupportedFeatureError,
 } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
-import { isWithin, mountTable } from '../../machine/mount-table.adapter.js';
+import { isWithin, readMountTable } from '../../machine/mount-table.adapter.js';
 import { RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
 import type { Launcher } from './host/launcher.js';
@@ -72,12 +72,12 @@ export function runCommand(
             runPlan(spec, { architecture: launcher.architecture, planFile }),
           )
         : buildOciCommandLine(bundle, runtime.path, spec.process, ['run', ...flags, '--bundle', directory]);
-    return monitorCommand(dependencies, bundle, {
+    return buildMonitorCommand(dependencies, bundle, {
       directory,
       stage,
       command,
       terminal: spec.process.terminal,
-      notifies: true,
+      notifiesKubelet: true,
     });
   });
 }
@@ -110,7 +110,7 @@ export function buildExecCommand(
   return withRuntimeErrors(spec, async () => {
     assertNoZeroBytes(process);
     const command = await buildRuntimeCommand();
-    return monitorCommand(
+    return buildMonitorCommand(
       dependencies,
       { ...bundle, cgroups: await findExecCgroups(world, bundle, pid) },
       {
@@ -118,7 +118,7 @@ export function buildExecCommand(
         stage: { steps: [] },
         command,
         terminal,
-        notifies: false,
+        notifiesKubelet: false,
       },
     );
   });
@@ -153,12 +153,12 @@ function assertNoZeroBytes({ args, env, cwd }: Process): void {
     throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');
 }
 
-async function monitorCommand(
+async function buildMonitorCommand(
   { world, launcher }: MonitorDependencies,
   bundle: Bundle,
   options: Pick<
     Parameters<typeof monitorPlan>[0],
-    'directory' | 'stage' | 'command' | 'terminal' | 'notifies'
+    'directory' | 'stage' | 'command' | 'terminal' | 'notifiesKubelet'
   >,
 ): Promise<string[]> {
   const { directory, stage } = options;
@@ -180,7 +180,7 @@ async function planCgroupMounts({ disk }: World, { runtime, spec }: Bundle): Pro
     return (await disk.exists(`${unified}/cgroup.procs`)) ? [{ type: 'hideFolder', at: unified }] : [];
   if (runtime.name === 'built-in' || spec.linux.cgroupsPath !== undefined) return [];
   // Without a cgroupsPath, runc would make groups of its own. A read-only mount prevents that.
-  const isMounted = (await mountTable()).some(({ path }) => path === cgroupMountPoint);
+  const isMounted = (await readMountTable()).some(({ path }) => path === cgroupMountPoint);
   return isMounted ? [{ type: 'readOnly', at: cgroupMountPoint }] : [];
 }
 

@@ -10,7 +10,7 @@ const pollMs = 100;
  * Receives the status words, such as `ready`, that a starting process writes to its file descriptor 3. This
  * saves the kubelet from polling status files every few milliseconds.
  */
-export class Notices {
+export class StartupNotices {
   readonly #world: World;
   readonly #finalWord: string;
   readonly #waitersByWord = new Map<string, () => void>();

@@ -26,7 +26,7 @@ export async function podFiles(
           'fe00::0\tip6-localnet',
           'fe00::1\tip6-allnodes',
           ...[ip, ...additionalIps].map((address) =>
-            [address, ...namesOf(hostname, linux?.domain)].join('\t'),
+            [address, ...hostNamesOf(hostname, linux?.domain)].join('\t'),
           ),
         ]),
     ...(aliasLines.length === 0 ? [] : ['', '# Entries added by HostAliases.', ...aliasLines]),
@@ -41,8 +41,8 @@ export async function podFiles(
 }
 
 /** Returns the full name first, because resolvers treat the first name as the canonical one. */
-function namesOf(hostname: string, domain: string | undefined): string[] {
+function hostNamesOf(hostname: string, domain: string | undefined): string[] {
   if (domain === undefined) return [hostname];
-  const label = hostname.endsWith(`.${domain}`) ? hostname.slice(0, -domain.length - 1) : hostname;
-  return [`${label}.${domain}`, label];
+  const shortName = hostname.endsWith(`.${domain}`) ? hostname.slice(0, -domain.length - 1) : hostname;
+  return [`${shortName}.${domain}`, shortName];
 }

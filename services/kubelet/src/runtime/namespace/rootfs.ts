@@ -22,7 +22,7 @@ const emptyFolders = [
   '/var/spool',
   '/var/tmp',
 ];
-const modes: Readonly<Record<string, number>> = { '/root': 0o700, '/tmp': 0o1777, '/var/tmp': 0o1777 };
+const folderModes: Readonly<Record<string, number>> = { '/root': 0o700, '/tmp': 0o1777, '/var/tmp': 0o1777 };
 
 export interface RootfsOptions {
   /** The container's folder. */
@@ -42,7 +42,7 @@ export interface Rootfs {
   /** The mounts, folders and links that the launcher creates, in order, before the container starts. */
   readonly steps: readonly StageStep[];
   /** Folders in the container with a writable layer of their own, besides the root directory. */
-  readonly layered: readonly string[];
+  readonly overlayFolders: readonly string[];
 }
 
 /**
@@ -56,27 +56,27 @@ export function rootfsOf(options: RootfsOptions): Rootfs {
   const { directory, image, host } = options;
   if (image === undefined) return planHostRootfs(options);
   if (host.overlayOptions === undefined)
-    return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMount(options), layered: [] };
+    return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMount(options), overlayFolders: [] };
   return {
     copies: [],
-    steps: [folderStep('layers'), ...overlay(options, { lower: image, at: rootfsName, index: 0 })],
-    layered: [],
+    steps: [folderStep('layers'), ...overlaySteps(options, { lower: image, at: rootfsName, index: 0 })],
+    overlayFolders: [],
   };
 }
 
 function planHostRootfs(options: RootfsOptions): Rootfs {
   const { parts, secret } = options.host;
-  const inRoot = (path: string) => `${rootfsName}${path}`;
+  const pathInRootfs = (path: string) => `${rootfsName}${path}`;
   const pathsOf = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
   const folders = new Set(
     [...emptyFolders, ...parts.map(({ path }) => posix.dirname(path))].flatMap(withParents),
   );
   // Every user must be able to run Node.js, even if it is installed below /root.
   const modeOf = (path: string) =>
-    path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : modes[path];
+    path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : folderModes[path];
   const stepsForPart = ({ path, exposure, target }: HostLayout['parts'][number], index: number): StageStep[] => {
-    const at = inRoot(path);
-    if (exposure === 'overlay') return overlay(options, { lower: path, at, index });
+    const at = pathInRootfs(path);
+    if (exposure === 'overlay') return overlaySteps(options, { lower: path, at, index });
     if (exposure === 'readOnly')
       return [
         { type: 'bind', at, source: path },
@@ -85,17 +85,17 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
     return exposure === 'link' ? [{ type: 'link', at, target }] : [];
   };
   return {
-    copies: pathsOf('copy').map((path) => [path, `${options.directory}/${inRoot(path)}`]),
+    copies: pathsOf('copy').map((path) => [path, `${options.directory}/${pathInRootfs(path)}`]),
     steps: [
       folderStep('layers'),
       ...rootfsMount(options),
-      ...[...folders].map((path) => folderStep(inRoot(path), modeOf(path))),
-      { type: 'link', at: inRoot('/var/run'), target: '../run' },
+      ...[...folders].map((path) => folderStep(pathInRootfs(path), modeOf(path))),
+      { type: 'link', at: pathInRootfs('/var/run'), target: '../run' },
       ...parts.flatMap(stepsForPart),
-      ...secret.files.map((path): StageStep => ({ type: 'bind', at: inRoot(path), source: '/dev/null' })),
-      ...secret.directories.map((path): StageStep => ({ type: 'hideFolder', at: inRoot(path) })),
+      ...secret.files.map((path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' })),
+      ...secret.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
     ],
-    layered: pathsOf('overlay'),
+    overlayFolders: pathsOf('overlay'),
   };
 }
 
@@ -112,19 +112,19 @@ const rootfsMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
   ...(allowsDevices ? [] : [{ type: 'noDevices' as const, at: rootfsName }]),
 ];
 
-function overlay(
+function overlaySteps(
   { directory, host, allowsDevices, usesUserNamespace }: RootfsOptions,
   { lower, at, index }: { readonly lower: string; readonly at: string; readonly index: number },
 ): StageStep[] {
-  const [upper, work, mapped] = [`layers/${index}`, `layers/${index}-work`, `layers/${index}-lower`];
+  const [upper, work, idMappedLower] = [`layers/${index}`, `layers/${index}-work`, `layers/${index}-lower`];
   const { overlayOptions: options = '' } = host;
   return [
     ...[at, upper, work].map((path) => folderStep(path)),
-    ...(usesUserNamespace ? [{ type: 'bind' as const, at: mapped, source: lower, mapsIds: true }] : []),
+    ...(usesUserNamespace ? [{ type: 'bind' as const, at: idMappedLower, source: lower, mapsIds: true }] : []),
     {
       type: 'overlay',
       at,
-      lower: usesUserNamespace ? mapped : lower,
+      lower: usesUserNamespace ? idMappedLower : lower,
       upper,
       work,
       options,

@@ -18,7 +18,7 @@ import {
   RuntimeError,
   type TcpStreams,
 } from '../cri.js';
-import { type ContainerStats, isRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
+import { type ContainerStats, isContainerRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
 import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
@@ -51,8 +51,8 @@ import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
 import { connectToPodPort } from './network/port-forward.js';
-import { Notices } from './notices.js';
-import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
+import { StartupNotices } from './notices.js';
+import { nodeFileName, nodeResourceNames, type SandboxFile } from './records.js';
 import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
@@ -116,7 +116,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly ociRuntime: OciRuntimeName;
   readonly #inventory: Inventory<SandboxFile>;
   readonly #events = new ContainerEvents();
-  readonly #logs: LogWriterProcess;
+  readonly #logWriter: LogWriterProcess;
 
   private constructor(
     options: NamespaceRuntimeOptions,
@@ -127,8 +127,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     },
   ) {
     this.#options = options;
-    this.#logs = options.shared?.logs ?? new LogWriterProcess(options);
-    this.#inventory = new Inventory(options, (id, file) => this.#observe(id, file));
+    this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
+    this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
     this.#network = dependencies.network;
     this.#nodeContext = dependencies.nodeContext;
     this.#images = dependencies.nodeContext.images;
@@ -143,7 +143,7 @@ export class NamespaceRuntime implements ContainerRuntime {
    */
   static async open(options: NamespaceRuntimeOptions): Promise<NamespaceRuntime> {
     const { world, dataDirectory, podCidr, serviceCidr, clusterCidr, ipv6, cgroupRoot } = options;
-    const resourceNames = nodeNames(dataDirectory);
+    const resourceNames = nodeResourceNames(dataDirectory);
     const network = { name: resourceNames.bridge, podCidr, serviceCidr, clusterCidr, ipv6Cidr: ipv6?.podCidr };
     await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
     await writeRecord(world, `${dataDirectory}/${nodeFileName}`, {
@@ -302,14 +302,14 @@ export class NamespaceRuntime implements ContainerRuntime {
     const { tty, stdin } = config;
     // A terminal needs an open input even if no client writes to it, because a closed input would be taken
     // for ^D.
-    const input = stdin || tty ? `${directory}/stdin` : '';
+    const stdinPipe = stdin || tty ? `${directory}/stdin` : '';
     // Create the pipe before anybody can attach; otherwise the writer would create a regular file.
-    if (input !== '') await makePipe(world, input);
-    await this.#logs.ensureRunning();
+    if (stdinPipe !== '') await makePipe(world, stdinPipe);
+    await this.#logWriter.ensureRunning();
     await this.#setLimits(file);
-    const notices = new Notices(world, 'ok');
+    const notices = new StartupNotices(world, 'ok');
     const child = await world.processes.spawn({
-      ...shimCommand({ directory, input, logWriter: this.#logs.controlPipe }, command),
+      ...shimCommand({ directory, stdinPipe, logWriterPipe: this.#logWriter.controlPipe }, command),
       env: { PATH: systemPath },
       workingDirectory: '/',
       outputPath: `${directory}/shim.err`,
@@ -378,7 +378,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isRequested(request, id));
+    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isContainerRequested(request, id));
     if (this.#cgroups !== undefined) return readCgroupStats(this.#cgroups, runningContainers, request);
     return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
   }
@@ -402,8 +402,8 @@ export class NamespaceRuntime implements ContainerRuntime {
   /** Kills containers that exceed their memory limit, if the kernel does not. To be called every second. */
   async enforceMemoryLimits(): Promise<void> {
     if (this.#cgroups !== undefined) return;
-    const leaders = (id: string, file: ContainerFile) => this.#rootPids(id, file);
-    await killOverMemoryLimit(this.#inventory, { leaders, kill: (id) => this.StopContainer(id, 0) });
+    const findRootPids = (id: string, file: ContainerFile) => this.#rootPids(id, file);
+    await killOverMemoryLimit(this.#inventory, { findRootPids, kill: (id) => this.StopContainer(id, 0) });
   }
 
   /** Returns the processes from which all processes of a container descend. */
@@ -414,7 +414,7 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensureRunning();
+    if (this.#inventory.runningContainers().length > 0) await this.#logWriter.ensureRunning();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
@@ -425,7 +425,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   /** Returns the current state of a container. */
-  async #observe(id: string, file: ContainerFile): Promise<ContainerFile> {
+  async #refreshContainer(id: string, file: ContainerFile): Promise<ContainerFile> {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
     return file.process !== undefined && this.#events.isKnownRunning(id)
       ? file
@@ -477,7 +477,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     return this.#images.progress(image);
   }
 
-  CollectImages(isShort: () => Promise<boolean>): Promise<void> {
-    return this.#images.collectGarbage(isShort);
+  CollectImages(isDiskFull: () => Promise<boolean>): Promise<void> {
+    return this.#images.collectGarbage(isDiskFull);
   }
 }

@@ -6,7 +6,7 @@ import { readText, writeScratch } from '../process/files.js';
 import { recordedProcess } from '../recorded.js';
 import type { MonitorDependencies } from './monitor.js';
 import { attachPod, type PodNetwork } from './network/pod-network.js';
-import { Notices } from './notices.js';
+import { StartupNotices } from './notices.js';
 import { podFiles } from './pod-files.js';
 import { sysctlsOf } from './sysctls.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
@@ -21,7 +21,7 @@ export const pausePlanFile = 'pause.plan';
 const exitPollMs = 3;
 const startWaitMs = 20_000;
 /** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
-export const killedWaitMs = 10_000;
+export const killTimeoutMs = 10_000;
 
 /** The folder at which the pause process has mounted the pod's /dev/shm. */
 export const shmPathOf = ({ directory }: PodSandbox) => `${directory}/shm`;
@@ -34,12 +34,12 @@ export async function startPauseProcess(
 ): Promise<ProcessReference> {
   const { directory, hostNetwork, ip, additionalIps: [ipv6] = [] } = sandbox;
   const { disk, processes, clock } = world;
-  const log = `${directory}/pause.log`;
+  const logPath = `${directory}/pause.log`;
   const files = Object.entries(await podFiles(world, sandbox));
   const [[command, ...args]] = await Promise.all([
     launcher.prepareCommand(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
     disk.makeDirectory(shmPathOf(sandbox)),
-    disk.remove(log),
+    disk.remove(logPath),
     // Remove each file first, because an existing one would keep its old mode.
     ...files.map(([name, text]) =>
       disk
@@ -47,13 +47,13 @@ export async function startPauseProcess(
         .then(() => writeScratch(world, `${directory}/${name}`, text, 0o644)),
     ),
   ]);
-  const notices = new Notices(world, 'ready');
+  const notices = new StartupNotices(world, 'ready');
   const child = await processes.spawn({
     command,
     args,
     env: {},
     workingDirectory: directory,
-    outputPath: log,
+    outputPath: logPath,
     detached: true,
     notice: notices.take,
   });
@@ -63,7 +63,7 @@ export async function startPauseProcess(
     await notices.waitFor('ready', child);
     if (pause !== undefined && notices.has('ready')) break;
     if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < deadlineMs) continue;
-    const reason = (await readText(world, log))?.trim() || `no response within ${startWaitMs / 1000} s`;
+    const reason = (await readText(world, logPath))?.trim() || `no response within ${startWaitMs / 1000} s`;
     throw new RuntimeError(`no namespaces for the pod: ${reason}`);
   }
   if (!hostNetwork) await attachPod(world, network, { pid: pause.pid, address: ip, ipv6 });
@@ -72,14 +72,14 @@ export async function startPauseProcess(
 
 function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
   const { hostNetwork, linux, name } = sandbox;
-  const { pid = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};
+  const { pid = 'CONTAINER', ipc: ipcMode = 'POD' } = linux?.namespaceOptions ?? {};
   const firstId = firstHostIdOf(sandbox);
   return pausePlan({
     architecture,
     planFile: pausePlanFile,
     record: 'pause',
     shm: { path: shmPathOf(sandbox), sizeBytes: shmBytes },
-    namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipc === 'POD', pid: pid === 'POD' },
+    namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipcMode === 'POD', pid: pid === 'POD' },
     users: firstId === undefined ? undefined : { firstId, count: idsPerPod },
     hostname: linux?.hostname ?? name.slice(0, 63),
     sysctls: sysctlsOf(sandbox, groupIdCount()),
@@ -105,7 +105,7 @@ export async function killGroup(world: World, leader: ProcessReference): Promise
   await processes.signal(leader, 'SIGKILL', { group: true });
   // Also kill the process itself, because it may have left its group.
   await processes.signal(leader, 'SIGKILL');
-  const deadlineMs = clock.monotonicMs() + killedWaitMs;
+  const deadlineMs = clock.monotonicMs() + killTimeoutMs;
   while (await processes.isAlive(leader)) {
     if (clock.monotonicMs() > deadlineMs) return false;
     await timers.sleep(exitPollMs);

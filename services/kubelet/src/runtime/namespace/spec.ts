@@ -52,7 +52,7 @@ export interface SpecInput {
   /** The result of volumeMounts(). */
   readonly volumes: readonly Mount[];
   /** Folders with a writable layer of their own, besides the root directory. */
-  readonly layered: readonly string[];
+  readonly overlayFolders: readonly string[];
   /** The machine's devices that the container gets. */
   readonly devices: readonly string[];
   /** The folders of the container's cgroups, by the path at which it sees them. */
@@ -70,16 +70,16 @@ export interface SpecInput {
 }
 
 /** Pure. Throws RuntimeError if the container has no command. */
-export function ociSpec(input: SpecInput): Spec {
+export function buildOciSpec(input: SpecInput): Spec {
   const { config, sandbox, seccomp, volumes, cgroupsPath } = input;
   const securityContext = config.linux?.securityContext;
   const privileged = securityContext?.privileged === true;
-  const isMasked = !privileged && securityContext?.unmaskedProc !== true;
+  const masksProcPaths = !privileged && securityContext?.unmaskedProc !== true;
   const readonly = securityContext?.readonlyRootfs === true;
   const isVolume = (path: string) => volumes.some(({ destination }) => destination === path);
-  const isReplaced = ({ destination }: Mount) =>
+  const isReplacedByVolume = ({ destination }: Mount) =>
     isVolume(destination) || (isVolume('/dev') && destination.startsWith('/dev/'));
-  const mounts = [...kernelMounts(input, privileged).filter((mount) => !isReplaced(mount)), ...volumes];
+  const mounts = [...kernelMounts(input, privileged).filter((mount) => !isReplacedByVolume(mount)), ...volumes];
   const { user, ...mappings } = userNamespaceOf(input);
   return {
     ociVersion: '1.0.2',
@@ -97,10 +97,10 @@ export function ociSpec(input: SpecInput): Spec {
       namespaces: [...namespacesOf(input), ...(user === undefined ? [] : [user])],
       ...mappings,
       rootfsPropagation: 'rslave',
-      maskedPaths: isMasked ? maskedPaths : [],
+      maskedPaths: masksProcPaths ? maskedPaths : [],
       readonlyPaths: [
-        ...(isMasked ? readonlyPaths : []),
-        ...(readonly ? input.layered.filter((path) => !isVolume(path)) : []),
+        ...(masksProcPaths ? readonlyPaths : []),
+        ...(readonly ? input.overlayFolders.filter((path) => !isVolume(path)) : []),
       ],
       ...(seccomp === undefined ? {} : { seccomp }),
       ...(cgroupsPath === undefined
@@ -149,8 +149,8 @@ function withNodev(mount: Mount): Mount {
 }
 
 function processOf({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
-  const { ofImage, fromSpec } = commandOf(image, config);
-  const args = [...ofImage, ...fromSpec];
+  const { fromImage, fromSpec } = commandOf(image, config);
+  const args = [...fromImage, ...fromSpec];
   if (args.length === 0) throw new RuntimeError('no command specified');
   const env = {
     PATH: systemPath,
@@ -175,7 +175,7 @@ function processOf({ config, image, sandbox, identity, capabilities, hasSingleId
 }
 
 function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] {
-  const { pid = 'CONTAINER', ipc = 'POD' } = sandbox.linux?.namespaceOptions ?? {};
+  const { pid = 'CONTAINER', ipc: ipcMode = 'POD' } = sandbox.linux?.namespaceOptions ?? {};
   const podNamespace = (type: Namespace['type'], name: string): Namespace => ({
     type,
     path: `/proc/${pausePid}/ns/${name}`,
@@ -192,7 +192,7 @@ function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] 
     { type: 'cgroup' },
     ...pids[pid],
     ...(sandbox.hostNetwork ? [] : [podNamespace('network', 'net'), podNamespace('uts', 'uts')]),
-    ...(ipc === 'NODE' ? [] : [podNamespace('ipc', 'ipc')]),
+    ...(ipcMode === 'NODE' ? [] : [podNamespace('ipc', 'ipc')]),
   ];
 }
 

@@ -1,6 +1,6 @@
 import { monitorFiles } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
-import { logTail } from '../../log/reader.js';
+import { readLogTail } from '../../log/reader.js';
 import { RuntimeError } from '../cri.js';
 import { waitForLogDrain } from '../log-writer.js';
 import { recordedProcess } from '../recorded.js';
@@ -37,7 +37,7 @@ export async function waitUntilStarted(
     await killRecordedProcesses(world, directory);
     await waitForLogDrain(world, directory);
     const reason =
-      (await startError(world, directory)) || (await logTail(world, `${directory}/log`, logLinesMax)).trim();
+      (await startError(world, directory)) || (await readLogTail(world, `${directory}/log`, logLinesMax)).trim();
     throw new RuntimeError(
       timedOut ? `not started after ${startWaitMs / 1000} s: ${reason}` : reason || 'it did not start',
     );

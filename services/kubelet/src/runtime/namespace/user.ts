@@ -22,7 +22,7 @@ function parseEntries(text: string): string[][] {
     .map((line) => line.split(':'));
 }
 
-const numberOf = (text: string) => (/^\d+$/.test(text) ? Number(text) : undefined);
+const parseId = (text: string) => (/^\d+$/.test(text) ? Number(text) : undefined);
 
 /**
  * Returns the user and groups that a container runs as. The pod's settings override the image's
@@ -30,7 +30,7 @@ const numberOf = (text: string) => (/^\d+$/.test(text) ? Number(text) : undefine
  * group (CRI: run_as_username). Rejects with RuntimeError for an unknown name, and for root if the pod
  * forbids it.
  */
-export async function identityOf(
+export async function resolveIdentity(
   world: World,
   options: {
     readonly context: LinuxContainerConfig['securityContext'] | undefined;
@@ -49,7 +49,7 @@ export async function identityOf(
   const findUser = (text: string) => users.find(([name]) => name === text);
   const uid =
     context?.runAsUser ??
-    (userText === '' ? 0 : (numberOf(userText) ?? numberOf(findUser(userText)?.[2] ?? '')));
+    (userText === '' ? 0 : (parseId(userText) ?? parseId(findUser(userText)?.[2] ?? '')));
   if (context?.runAsNonRoot === true && /\D/.test(userText))
     throw new RuntimeError(
       `container has runAsNonRoot and image has non-numeric user (${userText}), cannot verify user is non-root (container: ${container})`,
@@ -72,17 +72,17 @@ export async function identityOf(
   }
   const passwdEntry = users.find(([, , id]) => id === String(uid));
   const groupEntries = parseEntries(await readRootfsFile('/etc/group'));
-  let gid = context?.runAsGroup ?? numberOf(groupText);
+  let gid = context?.runAsGroup ?? parseId(groupText);
   if (gid === undefined && groupText !== '') {
-    gid = numberOf(groupEntries.find(([name]) => name === groupText)?.[2] ?? '');
+    gid = parseId(groupEntries.find(([name]) => name === groupText)?.[2] ?? '');
     if (gid === undefined)
       throw new RuntimeError(`unable to find group ${groupText}: no matching entries in group file`);
   }
   // With supplementalGroupsPolicy Merge (the default), the user's groups in the image count too. The groups
   // of this machine do not apply to containers.
-  const isMerged = context?.strictGroups !== true && rootfs !== '' && passwdEntry !== undefined;
+  const mergesImageGroups = context?.strictGroups !== true && rootfs !== '' && passwdEntry !== undefined;
   const imageGroups = groupEntries.flatMap(([, , id = '', members = '']) =>
-    isMerged && members.split(',').includes(passwdEntry[0] ?? '') ? [numberOf(id) ?? []].flat() : [],
+    mergesImageGroups && members.split(',').includes(passwdEntry[0] ?? '') ? [parseId(id) ?? []].flat() : [],
   );
   gid ??= Number(passwdEntry?.[3] ?? 0);
   // Containers do not use the home directories of this machine.

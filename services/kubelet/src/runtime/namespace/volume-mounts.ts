@@ -17,10 +17,10 @@ export interface VolumeMountsOptions {
   readonly directory: string;
   readonly sandboxDirectory: string;
   /**
-   * For a read-only mount, `locked` lists the source's mount options that must be preserved (see
-   * lockedOptions()).
+   * For a read-only mount, `lockedMountOptions` lists the source's mount options that must be preserved (see
+   * findLockedOptions()).
    */
-  readonly mounts: readonly (Mount & { readonly locked: readonly string[] })[];
+  readonly mounts: readonly (Mount & { readonly lockedMountOptions: readonly string[] })[];
   /**
    * Maps mount paths to their locations after resolving the image's symlinks. Some OCI runtimes cannot mount
    * onto a dangling symlink.
@@ -76,13 +76,13 @@ export function volumeMounts(options: VolumeMountsOptions): {
       });
   };
   // All pods share an image's files, so they are read-only before a runtime can create mount points in them.
-  const imageSourceOf = ({ hostPath: source }: Mount) => {
+  const prepareImageSource = ({ hostPath: source }: Mount) => {
     const at = `${stageName}/${steps.length}`;
     steps.push({ type: 'bind', at, source, mapsIds }, { type: 'readOnly', at });
     return `${directory}/${at}`;
   };
   for (const mount of options.mounts)
-    addMount(mount.containerPath, () => (mount.image ? imageSourceOf(mount) : sourceOf(mount)), optionsOf(mount));
+    addMount(mount.containerPath, () => (mount.image ? prepareImageSource(mount) : sourceOf(mount)), mountOptionsOf(mount));
   for (const [path, name] of Object.entries(podFiles))
     addMount(path, () => sourceOf({ hostPath: `${sandboxDirectory}/${name}` }));
   if (!mounts.has('/dev'))
@@ -101,23 +101,23 @@ export function volumeMounts(options: VolumeMountsOptions): {
     );
   const resolvedMounts = [...mounts.values()].map((mount) => {
     // Resolve only the outermost mount point, because a volume hides the image's symlinks below it.
-    const [outer = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
-    const destination = `${options.resolved.get(outer) ?? outer}${mount.destination.slice(outer.length)}`;
+    const [outermostPath = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
+    const destination = `${options.resolved.get(outermostPath) ?? outermostPath}${mount.destination.slice(outermostPath.length)}`;
     return { ...mount, destination };
   });
   const depthOf = ({ destination }: OciMount) => destination.split('/').length;
   return { mounts: resolvedMounts.sort((a, b) => depthOf(a) - depthOf(b)), steps };
 }
 
-function optionsOf({
+function mountOptionsOf({
   propagation,
   readonly,
   recursiveReadOnly,
-  locked,
+  lockedMountOptions,
   image,
 }: VolumeMountsOptions['mounts'][number]): string[] {
   const accessOptions =
-    readonly === true ? ['ro', ...locked, ...(recursiveReadOnly === true ? ['rro'] : [])] : ['rw'];
+    readonly === true ? ['ro', ...lockedMountOptions, ...(recursiveReadOnly === true ? ['rro'] : [])] : ['rw'];
   if (image !== undefined) accessOptions.push('nodev');
   return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...accessOptions];
 }

@@ -30,10 +30,10 @@ export interface AttachOptions {
 export async function attachToContainer(world: World, options: AttachOptions): Promise<CommandStreams> {
   const { file: container, directory } = options;
   const { stdin, stdinOnce, tty } = container.config;
-  const input =
+  const stdinWriter =
     !stdin && !tty
       ? undefined
-      : await world.processes.interactive({
+      : await world.processes.spawnInteractive({
           command: '/bin/sh',
           args: ['-c', 'exec cat >"$0"', `${directory}/stdin`],
           env: { PATH: systemPath },
@@ -41,22 +41,22 @@ export async function attachToContainer(world: World, options: AttachOptions): P
         });
   const shim = container.process;
   // SIGUSR1 tells the shim to close the pipe, so the container reads the end of its input.
-  if (stdinOnce && shim !== undefined) void input?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
+  if (stdinOnce && shim !== undefined) void stdinWriter?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
   const detachController = new AbortController();
-  const { output, exited } = outputOf(world, options, detachController.signal);
+  const { openStream, exited } = followOutput(world, options, detachController.signal);
   return {
-    stdout: await output('stdout'),
-    stderr: await output('stderr'),
+    stdout: await openStream('stdout'),
+    stderr: await openStream('stderr'),
     exited,
-    write: async (data) => input?.write(data),
-    endInput: () => input?.endInput(),
+    write: async (data) => stdinWriter?.write(data),
+    endInput: () => stdinWriter?.endInput(),
     resize: async (size) => {
       if (tty) await (options.resize?.(size) ?? resize(world, directory, size));
     },
     close: () => {
       detachController.abort();
-      input?.kill('SIGKILL');
-      input?.release();
+      stdinWriter?.kill('SIGKILL');
+      stdinWriter?.release();
     },
   };
 }
@@ -65,13 +65,13 @@ export async function attachToContainer(world: World, options: AttachOptions): P
  * Returns the container's output from now on, separately for each stream, and its exit code after
  * both have been read completely.
  */
-function outputOf(world: World, { directory, status }: AttachOptions, detachSignal: AbortSignal) {
+function followOutput(world: World, { directory, status }: AttachOptions, detachSignal: AbortSignal) {
   let onExit: (exitCode: number) => void = () => {};
   const exited = new Promise<number>((resolve) => {
     onExit = resolve;
   });
   let openStreams = 0;
-  const output = async (streamName: LogStream): Promise<AsyncIterable<Uint8Array>> => {
+  const openStream = async (streamName: LogStream): Promise<AsyncIterable<Uint8Array>> => {
     openStreams += 1;
     const reader = new LogReader(world, `${directory}/log`);
     await reader.seekTail(0);
@@ -96,7 +96,7 @@ function outputOf(world: World, { directory, status }: AttachOptions, detachSign
       if (openStreams === 0) onExit((await status())?.exitCode ?? unknownExitCode);
     }
   };
-  return { output, exited };
+  return { openStream, exited };
 }
 
 async function resize(world: World, directory: string, size: { columns: number; rows: number }) {

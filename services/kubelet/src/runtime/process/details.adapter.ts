@@ -32,9 +32,9 @@ export async function processDetails(pids: readonly number[]): Promise<Container
   const sumStatFields = (...fields: number[]) =>
     stats.flatMap((field) => fields.map(field)).reduce((sum, value) => sum + value, 0);
   // If the file of any process is unreadable, the sum would be too low. Some kernels do not count I/O at all.
-  const isCounted = ioTexts.some(Boolean) && !ioTexts.includes(undefined);
+  const hasIoCounters = ioTexts.some(Boolean) && !ioTexts.includes(undefined);
   const sumIo = (pattern: RegExp) =>
-    isCounted ? ioTexts.reduce((sum, text = '') => sum + Number(pattern.exec(text)?.[1] ?? 0), 0) : undefined;
+    hasIoCounters ? ioTexts.reduce((sum, text = '') => sum + Number(pattern.exec(text)?.[1] ?? 0), 0) : undefined;
   // The numbers are field positions in /proc/PID/stat; see proc_pid_stat(5).
   return {
     userSeconds: sumStatFields(14, 16) / ticksPerSecond,

@@ -86,7 +86,7 @@ export async function startExec(
   const { argv, env, workingDirectory, tty, killSignal = 'SIGKILL' } = options;
   const [command = '', ...args] = argv;
   const child = await world.processes
-    .interactive({ command, args, env, workingDirectory, terminal: tty })
+    .spawnInteractive({ command, args, env, workingDirectory, terminal: tty })
     .catch((error: unknown) => {
       throw new RuntimeError(`exec: "${command}": ${messageOf(error)}`);
     });

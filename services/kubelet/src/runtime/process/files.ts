@@ -78,7 +78,7 @@ export async function writeScratch(
 }
 
 /** Returns an empty list for a missing folder, because an exiting kubelet may have just removed the pod. */
-export async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
+export async function listFolder({ disk }: World, folder: string): Promise<readonly string[]> {
   try {
     return await disk.list(folder);
   } catch (error) {

@@ -64,17 +64,17 @@ export function imageName(reference: string): string {
 
 /**
  * Returns a container's command. The container's `command` overrides the image's entrypoint, and `args`
- * replace the image's default arguments. The command line is `ofImage` (from the image) followed by `fromSpec`
+ * replace the image's default arguments. The command line is `fromImage` (from the image) followed by `fromSpec`
  * (from the container spec). Pure.
  */
 export function commandOf(
   image: Image,
   { command, args }: { readonly command: readonly string[]; readonly args: readonly string[] },
-): { readonly ofImage: readonly string[]; readonly fromSpec: readonly string[] } {
-  if (command.length > 0) return { ofImage: [], fromSpec: [...command, ...args] };
-  if (args.length === 0) return { ofImage: [...image.entrypoint, ...(image.cmd ?? [])], fromSpec: [] };
-  const isOption = image.entrypoint.length === 0 && args[0]?.startsWith('-') === true;
-  return { ofImage: isOption ? (image.optionsTo ?? []) : image.entrypoint, fromSpec: args };
+): { readonly fromImage: readonly string[]; readonly fromSpec: readonly string[] } {
+  if (command.length > 0) return { fromImage: [], fromSpec: [...command, ...args] };
+  if (args.length === 0) return { fromImage: [...image.entrypoint, ...(image.cmd ?? [])], fromSpec: [] };
+  const startsWithOption = image.entrypoint.length === 0 && args[0]?.startsWith('-') === true;
+  return { fromImage: startsWithOption ? (image.optionsTo ?? []) : image.entrypoint, fromSpec: args };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { currentValueOf, type MayChange } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
 import { formatResolvConf } from '../resolv-conf.js';
@@ -9,7 +9,7 @@ export interface DnsServers {
   /** Addresses of the Service `kube-dns`, with port 53. */
   readonly serviceIps: readonly string[];
   /** `HOST:PORT` of that Service's endpoints, for machines where kube-proxy may not listen on port 53. */
-  readonly endpoints: MayChange<readonly string[]>;
+  readonly endpoints: MaybeLive<readonly string[]>;
 }
 
 const fileName = 'resolv.conf';

@@ -17,7 +17,7 @@ export function addressAt(cidr: string, index: number): string | undefined {
  * Returns the index of the next free pod address after `lastIndex`, so that a released address is not reused
  * immediately.
  */
-export function nextAddress(cidr: string, used: ReadonlySet<string>, lastIndex: number): number | undefined {
+export function nextFreeAddressIndex(cidr: string, used: ReadonlySet<string>, lastIndex: number): number | undefined {
   const range = parseCidr(cidr);
   const size = range === undefined ? 0 : sizeOfCidr(range);
   for (let step = 1; step < size; step += 1) {

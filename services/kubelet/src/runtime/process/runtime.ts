@@ -20,7 +20,7 @@ import {
   RuntimeError,
   type TcpStreams,
 } from '../cri.js';
-import { type ContainerStats, isRequested, type StatsRequest } from '../cri-stats.js';
+import { type ContainerStats, isContainerRequested, type StatsRequest } from '../cri-stats.js';
 import { copyImageVolumes } from '../image-volume.adapter.js';
 import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
@@ -61,10 +61,10 @@ export interface ProcessRuntimeOptions {
   /** If undefined, pods use the machine's resolver configuration. */
   readonly dns?: DnsServers | undefined;
   /** The error message for an image that is not built in. This runtime cannot pull from registries. */
-  readonly noRegistries?: string | undefined;
+  readonly cannotPullMessage?: string | undefined;
 }
 
-const noRegistriesDefault =
+const defaultCannotPullMessage =
   'this cluster runs pods as host processes and cannot pull images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace';
 
 const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? podInterfaceOf(network);
@@ -87,7 +87,7 @@ export class ProcessRuntime implements ContainerRuntime {
   /** The node's sandboxes and containers, in memory and on disk. */
   readonly #inventory: Inventory<PodSandbox>;
   readonly #events = new ContainerEvents();
-  readonly #logs: LogWriterProcess;
+  readonly #logWriter: LogWriterProcess;
   readonly #dns: PodDnsSetup;
 
   private constructor(options: ProcessRuntimeOptions) {
@@ -96,9 +96,9 @@ export class ProcessRuntime implements ContainerRuntime {
       directory: options.imageDirectory,
       node: options.nodePath,
     });
-    this.#logs = options.shared?.logs ?? new LogWriterProcess(options);
+    this.#logWriter = options.shared?.logWriter ?? new LogWriterProcess(options);
     this.#dns = new PodDnsSetup(options.world, options.dns ?? { serviceIps: [], endpoints: [] });
-    this.#inventory = new Inventory(options, (id, file) => this.#observe(id, file));
+    this.#inventory = new Inventory(options, (id, file) => this.#refreshContainer(id, file));
   }
 
   /** Restores the state from the data directory. */
@@ -185,17 +185,17 @@ export class ProcessRuntime implements ContainerRuntime {
     const directory = this.#inventory.containerDirectory(containerId);
     const { argv, env, workingDirectory } = await this.#buildCommand(file);
     const { tty, stdin } = file.config;
-    const command = tty === true ? await inTerminal(world, { argv, env }, `${directory}/tty`) : argv;
+    const command = tty === true ? await wrapInTerminal(world, { argv, env }, `${directory}/tty`) : argv;
     // A terminal needs an open input even if no client writes to it, because a closed input would be taken
     // for ^D.
-    const input = stdin === true || tty === true ? `${directory}/stdin` : '';
+    const stdinPipe = stdin === true || tty === true ? `${directory}/stdin` : '';
     // Create the pipe before anybody can attach; otherwise the writer would create a regular file.
-    if (input !== '') await makePipe(world, input);
+    if (stdinPipe !== '') await makePipe(world, stdinPipe);
     // Remove the marker file that an interrupted start may have left behind.
     await world.disk.remove(`${directory}/${interruptedFile}`);
-    await this.#logs.ensureRunning();
+    await this.#logWriter.ensureRunning();
     const child = await world.processes.spawn({
-      ...shimCommand({ directory, input, logWriter: this.#logs.controlPipe }, command),
+      ...shimCommand({ directory, stdinPipe, logWriterPipe: this.#logWriter.controlPipe }, command),
       env,
       workingDirectory,
       outputPath: `${directory}/shim.err`,
@@ -224,7 +224,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const mapImagePath = (text: string) =>
       text === nodePath || text.startsWith(`${imageDirectory}/`) ? text : toHostPath(text);
     const commandParts = commandOf(image, config);
-    const argv = [...commandParts.ofImage.map(mapImagePath), ...commandParts.fromSpec.map(toHostPath)];
+    const argv = [...commandParts.fromImage.map(mapImagePath), ...commandParts.fromSpec.map(toHostPath)];
     const [program] = argv;
     if (program === undefined) throw new RuntimeError('no command specified');
     const env: Record<string, string> = {
@@ -313,7 +313,7 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isRequested(request, id));
+    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isContainerRequested(request, id));
     return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
   }
 
@@ -346,7 +346,7 @@ export class ProcessRuntime implements ContainerRuntime {
    */
   enforceMemoryLimits(): Promise<void> {
     return killOverMemoryLimit(this.#inventory, {
-      leaders: (id, file) => this.#rootPids(id, file),
+      findRootPids: (id, file) => this.#rootPids(id, file),
       kill: async (id, { process }) => {
         if (process === undefined) return;
         await this.#killTerminalSession(id, process);
@@ -370,7 +370,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensureRunning();
+    if (this.#inventory.runningContainers().length > 0) await this.#logWriter.ensureRunning();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
@@ -384,7 +384,7 @@ export class ProcessRuntime implements ContainerRuntime {
    * Checks whether a container has exited: from the exit file that the shim writes or, if the shim was
    * killed, from the absence of the shim's process.
    */
-  async #observe(id: string, file: ContainerFile): Promise<ContainerFile> {
+  async #refreshContainer(id: string, file: ContainerFile): Promise<ContainerFile> {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
     const { world } = this.#options;
     const { process } = file;
@@ -452,13 +452,13 @@ export class ProcessRuntime implements ContainerRuntime {
   async PullImage(image: string): Promise<Image> {
     const catalogueImage = await this.#images.find(image);
     if (catalogueImage !== undefined) return catalogueImage;
-    const { noRegistries = noRegistriesDefault } = this.#options;
-    throw new RuntimeError(`failed to pull and unpack image "${image}": ${noRegistries}`);
+    const { cannotPullMessage = defaultCannotPullMessage } = this.#options;
+    throw new RuntimeError(`failed to pull and unpack image "${image}": ${cannotPullMessage}`);
   }
 }
 
 /** Rejects with RuntimeError if this machine cannot make terminals. */
-async function inTerminal({ disk }: World, { argv, env }: Pick<Command, 'argv' | 'env'>, report: string) {
+async function wrapInTerminal({ disk }: World, { argv, env }: Pick<Command, 'argv' | 'env'>, report: string) {
   const script = await findScriptUtility(disk, env.PATH).catch((error: Error) => {
     throw new RuntimeError(error.message, { cause: error });
   });

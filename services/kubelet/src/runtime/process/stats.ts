@@ -54,13 +54,13 @@ export async function processStats(
  * the command at its terminal), and all their descendants. Shared pages count once per process.
  */
 export function processUsageOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessUsage {
-  const members = processTreeOf(table, leaders);
+  const containerProcesses = processTreeOf(table, leaders);
   const sum = (valueOfRow: (row: ProcessRow) => number) =>
-    members.reduce((total, row) => total + valueOfRow(row), 0);
+    containerProcesses.reduce((total, row) => total + valueOfRow(row), 0);
   return {
     cpuNanoSeconds: sum(({ cpuNanoSeconds }) => cpuNanoSeconds),
     rssBytes: sum(({ rssBytes }) => rssBytes),
-    processes: members.length,
+    processes: containerProcesses.length,
   };
 }
 
@@ -71,12 +71,12 @@ export function processTreeOf(table: readonly ProcessRow[], leaders: readonly nu
     if (siblings === undefined) childrenByPid.set(row.parent, [row]);
     else siblings.push(row);
   }
-  const members = new Map<number, ProcessRow>();
+  const containerProcesses = new Map<number, ProcessRow>();
   const pendingRows = table.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
   for (let row = pendingRows.pop(); row !== undefined; row = pendingRows.pop()) {
-    if (members.has(row.pid)) continue;
-    members.set(row.pid, row);
+    if (containerProcesses.has(row.pid)) continue;
+    containerProcesses.set(row.pid, row);
     pendingRows.push(...(childrenByPid.get(row.pid) ?? []));
   }
-  return [...members.values()];
+  return [...containerProcesses.values()];
 }

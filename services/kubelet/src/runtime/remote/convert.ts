@@ -13,7 +13,7 @@ import { type RemoteContainerConfig, type SandboxConfig, toPairs } from './messa
  * The labels by which a restarted kubelet finds its pods. crictl understands the `io.kubernetes.*` labels
  * too.
  */
-export const labels = {
+export const labelKeys = {
   node: 'kubelab.dev/node',
   uid: 'io.kubernetes.pod.uid',
   name: 'io.kubernetes.pod.name',
@@ -24,7 +24,7 @@ export const labels = {
 export const configAnnotation = 'kubelab.dev/sandbox-config';
 /** Records whether a container has stdin and a terminal, which attach needs to know. */
 export const inputsAnnotation = 'kubelab.dev/inputs';
-export const inputsOf = ({ stdin, tty }: Pick<ContainerConfig, 'stdin' | 'tty'>) =>
+export const formatInputs = ({ stdin, tty }: Pick<ContainerConfig, 'stdin' | 'tty'>) =>
   [stdin ? 'stdin' : '', tty ? 'tty' : ''].join(' ').trim();
 
 /** Kubernetes' default paths that containers cannot see or write. */
@@ -63,17 +63,17 @@ export function toSandboxConfig(
     hostname: hostNetwork ? '' : (linux?.hostname ?? name),
     logDirectory: placement.logDirectory,
     labels: toPairs({
-      [labels.node]: placement.node,
-      [labels.uid]: uid,
-      [labels.name]: name,
-      [labels.namespace]: namespace,
+      [labelKeys.node]: placement.node,
+      [labelKeys.uid]: uid,
+      [labelKeys.name]: name,
+      [labelKeys.namespace]: namespace,
     }),
     annotations: toPairs({ ...config.annotations, [configAnnotation]: JSON.stringify(config) }),
     linux: {
       cgroupParent: placement.cgroupParent ?? '',
       sysctls: toPairs(linux?.sysctls ?? {}).map(({ key, value }) => ({ key: withDots(key), value })),
       securityContext: {
-        namespaceOptions: namespaces(config),
+        namespaceOptions: toNamespaceOptions(config),
         // Runtimes accept privileged containers only in privileged sandboxes.
         privileged: linux?.privileged === true,
         seccomp: { profileType: 'RuntimeDefault' },
@@ -84,9 +84,9 @@ export function toSandboxConfig(
 
 /** Runtimes only take dots between the parts of a sysctl's name. Dots within a part become slashes. */
 const withDots = (name: string) =>
-  /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => (mark === '/' ? '.' : '/')) : name;
+  /^[^.]*\//.test(name) ? name.replace(/[./]/g, (separator) => (separator === '/' ? '.' : '/')) : name;
 
-function namespaces({ hostNetwork, linux }: PodSandboxConfig) {
+function toNamespaceOptions({ hostNetwork, linux }: PodSandboxConfig) {
   const { pid = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};
   return { network: hostNetwork ? 'NODE' : 'POD', pid, ipc } as const;
 }
@@ -129,13 +129,13 @@ export function toContainerConfig(
         : { image: { image: image.reference }, imageSubPath: image.subPath, ...mount },
     ),
     labels: toPairs({
-      [labels.node]: placement.node,
-      [labels.uid]: sandbox.uid,
-      [labels.name]: sandbox.name,
-      [labels.namespace]: sandbox.namespace,
-      [labels.container]: name,
+      [labelKeys.node]: placement.node,
+      [labelKeys.uid]: sandbox.uid,
+      [labelKeys.name]: sandbox.name,
+      [labelKeys.namespace]: sandbox.namespace,
+      [labelKeys.container]: name,
     }),
-    annotations: toPairs({ ...config.annotations, [inputsAnnotation]: inputsOf(config) }),
+    annotations: toPairs({ ...config.annotations, [inputsAnnotation]: formatInputs(config) }),
     linux: config.linux === undefined ? undefined : toLinux(config.linux, sandbox, placement),
   };
 }
@@ -153,7 +153,7 @@ function toLinux(
       privileged,
       capabilities: { addCapabilities: security.addCapabilities, dropCapabilities: security.dropCapabilities },
       namespaceOptions: {
-        ...namespaces(sandbox),
+        ...toNamespaceOptions(sandbox),
         ...(targetId === undefined ? {} : ({ pid: 'TARGET', targetId } as const)),
       },
       ...(runAsUser === undefined ? imageUser : { runAsUser: { value: runAsUser } }),

@@ -10,9 +10,9 @@ interface RemoteImage {
  * CRI runtimes reject runAsGroup without a user, so this returns the image's user if the pod sets only the
  * group. Also enforces runAsNonRoot, which CRI leaves to the kubelet. Inspects the image only if necessary.
  */
-export async function imageUserOf(
+export async function resolveImageUser(
   { linux }: ContainerConfig,
-  image: () => Promise<RemoteImage | undefined>,
+  inspectImage: () => Promise<RemoteImage | undefined>,
 ): Promise<ImageUser> {
   const { runAsNonRoot = false, runAsUser, runAsGroup } = linux?.securityContext ?? {};
   const throwNonRootError = (reason: string) => {
@@ -22,7 +22,7 @@ export async function imageUserOf(
   };
   if (runAsNonRoot && runAsUser === 0) throwNonRootError('runAsUser is 0');
   if (runAsUser !== undefined || (!runAsNonRoot && runAsGroup === undefined)) return {};
-  const { username = '', uid: { value: uid } = { value: 0 } } = (await image()) ?? {};
+  const { username = '', uid: { value: uid } = { value: 0 } } = (await inspectImage()) ?? {};
   if (runAsNonRoot && username !== '')
     throwNonRootError(`image has non-numeric user (${username}), cannot verify user is non-root`);
   if (runAsNonRoot && uid === 0) throwNonRootError('image will run as root');

@@ -9,7 +9,7 @@ const fileBytesMax = 10 * 1024 * 1024;
 const filesMax = 5;
 
 /** The path that the runtime opens: a link to the newest of the files `log/0`, `log/1`, ... */
-export const logLink = 'log-file';
+export const logLinkName = 'log-file';
 
 /** Prepares the log of a new container. */
 export async function createLog({ disk, ...world }: World, directory: string): Promise<void> {
@@ -21,18 +21,18 @@ export async function createLog({ disk, ...world }: World, directory: string): P
 export async function rotateLog(world: World, directory: string): Promise<boolean> {
   const { disk } = world;
   const parts = await partsOf(world, `${directory}/log`);
-  const newest = parts.at(-1);
-  if (newest === undefined) return false;
-  const file = await disk.open(`${directory}/log/${newest}`);
+  const newestPart = parts.at(-1);
+  if (newestPart === undefined) return false;
+  const file = await disk.open(`${directory}/log/${newestPart}`);
   const size = await file.size().finally(() => file.close());
   if (size < fileBytesMax) return false;
-  await linkToPart(world, directory, newest + 1);
+  await linkToPart(world, directory, newestPart + 1);
   for (const oldPart of parts.slice(0, Math.max(0, parts.length + 1 - filesMax)))
     await removePart(world, `${directory}/log`, oldPart);
   return true;
 }
 
 async function linkToPart(world: World, directory: string, part: number): Promise<void> {
-  const args = [`log/${part}`, `${directory}/${logLink}`];
+  const args = [`log/${part}`, `${directory}/${logLinkName}`];
   await runScriptFile(world, 'replace-link.sh', args, 'the log of a container');
 }

@@ -7,9 +7,9 @@ import {
   int64,
   type Message,
   type MessageInput,
-  many,
-  manyInts,
-  manyTexts,
+  messageList,
+  intList,
+  textList,
   message,
   text,
 } from '@kubelab/wire/protobuf';
@@ -21,7 +21,7 @@ import {
 
 const pair = message({ key: text(1), value: text(2) });
 /** A protobuf map has the format of a list of pairs. */
-const pairs = (id: number) => many(id, () => pair);
+const pairs = (fieldNumber: number) => messageList(fieldNumber, () => pair);
 
 export type Pairs = readonly Message<typeof pair>[];
 export const toPairs = (record: Readonly<Record<string, string>>): Pairs =>
@@ -64,7 +64,7 @@ export const sandboxConfig = message({
   metadata: packedReader(1, () => sandboxMetadata),
   hostname: text(2),
   logDirectory: text(3),
-  portMappings: many(5, () => portMapping),
+  portMappings: messageList(5, () => portMapping),
   labels: pairs(6),
   annotations: pairs(7),
   linux: packedReader(8, () => linuxSandbox),
@@ -91,7 +91,7 @@ const sandboxStatus = message({
 const imageSpec = message({ image: text(1) });
 const image = message({
   id: text(1),
-  repoTags: manyTexts(2),
+  repoTags: textList(2),
   size: int(4),
   uid: packedReader(5, () => wholeNumber),
   username: text(6),
@@ -112,7 +112,7 @@ const resources = message({
   cpuShares: int(3),
   memoryLimitInBytes: int(4),
 });
-const capability = message({ addCapabilities: manyTexts(1), dropCapabilities: manyTexts(2) });
+const capability = message({ addCapabilities: textList(1), dropCapabilities: textList(2) });
 const containerSecurity = message({
   capabilities: packedReader(1, () => capability),
   privileged: bool(2),
@@ -120,11 +120,11 @@ const containerSecurity = message({
   runAsUser: packedReader(5, () => wholeNumber),
   runAsUsername: text(6),
   readonlyRootfs: bool(7),
-  supplementalGroups: manyInts(8),
+  supplementalGroups: intList(8),
   noNewPrivs: bool(11),
   runAsGroup: packedReader(12, () => wholeNumber),
-  maskedPaths: manyTexts(13),
-  readonlyPaths: manyTexts(14),
+  maskedPaths: textList(13),
+  readonlyPaths: textList(14),
   seccomp: packedReader(15, () => securityProfile),
   apparmor: packedReader(16, () => securityProfile),
   supplementalGroupsPolicy: choice(17, supplementalGroupsPolicies),
@@ -151,11 +151,11 @@ const mount = message({
 export const containerConfig = message({
   metadata: packedReader(1, () => containerMetadata),
   image: packedReader(2, () => imageSpec),
-  command: manyTexts(3),
-  args: manyTexts(4),
+  command: textList(3),
+  args: textList(4),
   workingDir: text(5),
-  envs: many(6, () => keyValue),
-  mounts: many(7, () => mount),
+  envs: messageList(6, () => keyValue),
+  mounts: messageList(7, () => mount),
   labels: pairs(9),
   annotations: pairs(10),
   logPath: text(11),
@@ -198,7 +198,7 @@ const containerStatus = message({
 });
 export type RemoteStatus = Message<typeof containerStatus>;
 
-const intValueField = (id: number) => packedReader(id, () => wholeNumber);
+const intValueField = (fieldNumber: number) => packedReader(fieldNumber, () => wholeNumber);
 const statsAttributes = message({ id: text(1) });
 const cpuUsage = message({ usageCoreNanoSeconds: intValueField(2) });
 const memoryUsage = message({
@@ -240,15 +240,15 @@ const runtimeFeatures = message({ supplementalGroupsPolicy: bool(1) });
 const emptyMessage = message({});
 const sandboxId = message({ podSandboxId: text(1) });
 const containerId = message({ containerId: text(1) });
-const labelFilter = (id: number) => message({ labelSelector: pairs(id) });
+const labelFilter = (fieldNumber: number) => message({ labelSelector: pairs(fieldNumber) });
 
 const defineMethod = <Request, RequestIn, Response, ResponseIn>(
   service: 'RuntimeService' | 'ImageService',
   name: string,
-  request: MessageOf<Request, RequestIn>,
-  response: MessageOf<Response, ResponseIn>,
+  request: MessageCodec<Request, RequestIn>,
+  response: MessageCodec<Response, ResponseIn>,
 ) => ({ path: `/runtime.v1.${service}/${name}`, request, response });
-type MessageOf<Out, In> = { decode(bytes: Uint8Array): Out; encode(value: In): Buffer };
+type MessageCodec<Out, In> = { decode(bytes: Uint8Array): Out; encode(value: In): Buffer };
 
 /** The calls of the interface that the kubelet needs. */
 export const criMethods = {
@@ -263,9 +263,9 @@ export const criMethods = {
     'Status',
     message({ verbose: bool(1) }),
     message({
-      status: packedReader(1, () => message({ conditions: many(1, () => runtimeCondition) })),
+      status: packedReader(1, () => message({ conditions: messageList(1, () => runtimeCondition) })),
       info: pairs(2),
-      runtimeHandlers: many(3, () => runtimeHandler),
+      runtimeHandlers: messageList(3, () => runtimeHandler),
       features: packedReader(4, () => runtimeFeatures),
     }),
   ),
@@ -293,7 +293,7 @@ export const criMethods = {
     'RuntimeService',
     'ListPodSandbox',
     message({ filter: packedReader(1, () => labelFilter(3)) }),
-    message({ items: many(1, () => sandbox) }),
+    message({ items: messageList(1, () => sandbox) }),
   ),
   createContainer: defineMethod(
     'RuntimeService',
@@ -317,7 +317,7 @@ export const criMethods = {
     'RuntimeService',
     'ListContainers',
     message({ filter: packedReader(1, () => labelFilter(4)) }),
-    message({ containers: many(1, () => container) }),
+    message({ containers: messageList(1, () => container) }),
   ),
   containerStatus: defineMethod(
     'RuntimeService',
@@ -335,7 +335,7 @@ export const criMethods = {
   execSync: defineMethod(
     'RuntimeService',
     'ExecSync',
-    message({ containerId: text(1), cmd: manyTexts(2), timeout: int(3) }),
+    message({ containerId: text(1), cmd: textList(2), timeout: int(3) }),
     message({ stdout: bytes(1), stderr: bytes(2), exitCode: int(3) }),
   ),
   exec: defineMethod(
@@ -343,7 +343,7 @@ export const criMethods = {
     'Exec',
     message({
       containerId: text(1),
-      cmd: manyTexts(2),
+      cmd: textList(2),
       tty: bool(3),
       stdin: bool(4),
       stdout: bool(5),
@@ -360,20 +360,20 @@ export const criMethods = {
   portForward: defineMethod(
     'RuntimeService',
     'PortForward',
-    message({ podSandboxId: text(1), port: manyInts(2) }),
+    message({ podSandboxId: text(1), port: intList(2) }),
     message({ url: text(1) }),
   ),
   listContainerStats: defineMethod(
     'RuntimeService',
     'ListContainerStats',
     message({ filter: packedReader(1, () => labelFilter(3)) }),
-    message({ stats: many(1, () => containerStats) }),
+    message({ stats: messageList(1, () => containerStats) }),
   ),
   listPodSandboxStats: defineMethod(
     'RuntimeService',
     'ListPodSandboxStats',
     message({ filter: packedReader(1, () => labelFilter(2)) }),
-    message({ stats: many(1, () => sandboxStats) }),
+    message({ stats: messageList(1, () => sandboxStats) }),
   ),
   imageStatus: defineMethod(
     'ImageService',
@@ -381,7 +381,7 @@ export const criMethods = {
     message({ image: packedReader(1, () => imageSpec) }),
     message({ image: packedReader(1, () => image) }),
   ),
-  listImages: defineMethod('ImageService', 'ListImages', message({}), message({ images: many(1, () => image) })),
+  listImages: defineMethod('ImageService', 'ListImages', message({}), message({ images: messageList(1, () => image) })),
   removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: packedReader(1, () => imageSpec) }), emptyMessage),
   pullImage: defineMethod(
     'ImageService',

@@ -5,7 +5,7 @@ interface SandboxInfo {
 }
 
 /** Finds a pod's own network namespace in the verbose status of its sandbox. CRI has no field for it. */
-export function networkNamespaceOf(info = '{}'): string | undefined {
-  const { runtimeSpec }: SandboxInfo = JSON.parse(info);
+export function networkNamespaceOf(infoJson = '{}'): string | undefined {
+  const { runtimeSpec }: SandboxInfo = JSON.parse(infoJson);
   return runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network')?.path;
 }

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { RuntimeError } from '../cri.js';
 import { removeWithMounts } from '../mounts.adapter.js';
 import { type PodNetwork, removePodNetwork, setUpPodNetwork } from '../namespace/network/pod-network.js';
-import { nodeNames } from '../namespace/records.js';
+import { nodeResourceNames } from '../namespace/records.js';
 import { readRecord, writeRecord } from '../process/files.js';
 import type { RuntimeHandler } from './messages.js';
 import { RemoteRuntime, type RemoteRuntimeOptions } from './runtime.js';
@@ -42,7 +42,7 @@ export async function openRemoteNode(
   const version = await runtime.version();
   const { problem, handlers } = await runtime.status();
   if (problem !== undefined) throw new RuntimeError(`${socket}: the runtime is not ready: ${problem}`);
-  const network = { name: nodeNames(dataDirectory).bridge, podCidr, serviceCidr };
+  const network = { name: nodeResourceNames(dataDirectory).bridge, podCidr, serviceCidr };
   // Both folders are private, because they can contain Secrets.
   for (const name of ['pods', subPathsFolder])
     await world.disk.makeDirectory(`${dataDirectory}/${name}`, { private: true });

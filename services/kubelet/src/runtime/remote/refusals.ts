@@ -21,11 +21,11 @@ export async function findContainerProblem(
   if (unsupported.length > 0) return `not supported: ${unsupported.join(', ')}`;
   const tooOld = mounts.some(({ image }) => image) ? findImageVolumeProblem(mounts, await version()) : undefined;
   if (tooOld !== undefined) return tooOld;
-  const isRecursive = mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true);
-  if (!strictGroups && !isRecursive) return undefined;
+  const needsRecursiveReadOnly = mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true);
+  if (!strictGroups && !needsRecursiveReadOnly) return undefined;
   const { runtimeHandlers, features } = await status();
   const handler = runtimeHandlers.find(({ name }) => name === runtimeHandler);
-  if (isRecursive && handler?.features?.recursiveReadOnlyMounts !== true)
+  if (needsRecursiveReadOnly && handler?.features?.recursiveReadOnlyMounts !== true)
     return 'recursiveReadOnly: Enabled is not supported by this runtime; it requires containerd 2 or later';
   if (strictGroups && features?.supplementalGroupsPolicy !== true)
     return 'supplementalGroupsPolicy: Strict is not supported by this runtime; it requires containerd 2 or later';
@@ -36,7 +36,7 @@ export async function findContainerProblem(
  * The first runtime versions that support image volumes, without and with a subPath. CRI has no feature flag
  * for image volumes.
  */
-const imageVolumesSince = new Map([
+const imageVolumeMinVersions = new Map([
   ['containerd', { whole: '2.1', subPath: '2.2' }],
   ['cri-o', { whole: '1.31', subPath: '1.33' }],
 ]);
@@ -45,7 +45,7 @@ const imageVolumesSince = new Map([
 function findImageVolumeProblem(mounts: ContainerConfig['mounts'], runtime: string): string | undefined {
   const [name = '', version = ''] = runtime.split(/:\/\/v?/);
   const hasSubPath = mounts.some(({ image }) => image?.subPath);
-  const needed = imageVolumesSince.get(name)?.[hasSubPath ? 'subPath' : 'whole'];
-  if (needed === undefined || version.localeCompare(needed, 'en', { numeric: true }) >= 0) return undefined;
-  return `image volumes${hasSubPath ? ' with a subPath' : ''} need ${name} ${needed}; this node has ${version}`;
+  const requiredVersion = imageVolumeMinVersions.get(name)?.[hasSubPath ? 'subPath' : 'whole'];
+  if (requiredVersion === undefined || version.localeCompare(requiredVersion, 'en', { numeric: true }) >= 0) return undefined;
+  return `image volumes${hasSubPath ? ' with a subPath' : ''} need ${name} ${requiredVersion}; this node has ${version}`;
 }

@@ -13,7 +13,7 @@ import {
   RuntimeError,
   type TcpStreams,
 } from '../cri.js';
-import { type ContainerStats, isRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
+import { type ContainerStats, isContainerRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
 import { removeWithMounts } from '../mounts.adapter.js';
 import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
@@ -24,16 +24,16 @@ import { toContainerStatus } from './container-status.js';
 import {
   configAnnotation,
   inputsAnnotation,
-  inputsOf,
-  labels,
+  formatInputs,
+  labelKeys,
   toContainerConfig,
   toMs,
   toResources,
   toSandboxConfig,
 } from './convert.js';
 import { LateError, NotFoundError, rethrowAsRuntimeError } from './errors.js';
-import { imageUserOf } from './image-user.js';
-import { createLog, logLink, rotateLog } from './logs.js';
+import { resolveImageUser } from './image-user.js';
+import { createLog, logLinkName, rotateLog } from './logs.js';
 import {
   type Container,
   criMethods,
@@ -160,7 +160,7 @@ export class RemoteRuntime implements ContainerRuntime {
    * label. They are removed, because their names would conflict with the new sandbox.
    */
   async #removeStaleSandboxes(uid: string): Promise<void> {
-    const filter = { labelSelector: toPairs({ [labels.uid]: uid }) };
+    const filter = { labelSelector: toPairs({ [labelKeys.uid]: uid }) };
     for (const { id, state } of (await this.#call(criMethods.listPodSandbox, { filter })).items)
       if (state !== 'SANDBOX_READY')
         await this.#call(criMethods.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
@@ -176,7 +176,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
     const { disk } = this.#options.world;
-    const filter = { labelSelector: toPairs({ [labels.uid]: podSandboxId }) };
+    const filter = { labelSelector: toPairs({ [labelKeys.uid]: podSandboxId }) };
     for (const { id } of (await this.#call(criMethods.listPodSandbox, { filter })).items) {
       await this.#call(criMethods.stopPodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
       await this.#call(criMethods.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
@@ -188,12 +188,12 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
     const { items } = await this.#call(criMethods.listPodSandbox, { filter: this.#nodeFilter() });
-    const latest = new Map<string, Sandbox>();
+    const latestByUid = new Map<string, Sandbox>();
     for (const sandbox of items) {
       const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
-      if (attempt >= (latest.get(uid)?.metadata?.attempt ?? 0)) latest.set(uid, sandbox);
+      if (attempt >= (latestByUid.get(uid)?.metadata?.attempt ?? 0)) latestByUid.set(uid, sandbox);
     }
-    const cachedPods = await Promise.all([...latest].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)));
+    const cachedPods = await Promise.all([...latestByUid].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)));
     this.#pods = new Map(cachedPods.map((pod) => [pod.sandbox.uid, pod]));
     return cachedPods.map(({ sandbox }) => sandbox);
   }
@@ -225,16 +225,16 @@ export class RemoteRuntime implements ContainerRuntime {
     const status = () => this.#call(criMethods.status, {});
     const rejection = await findContainerProblem(sandbox, config, status, () => this.version());
     if (rejection !== undefined) throw new RuntimeError(rejection, createErrorOptions);
-    const image = async (name: string) =>
+    const inspectImage = async (name: string) =>
       (await this.#call(criMethods.imageStatus, { image: { image: name } })).image;
-    const imageUser = await imageUserOf(config, () => image(config.image));
+    const imageUser = await resolveImageUser(config, () => inspectImage(config.image));
     const { pidTarget } = config.linux?.securityContext ?? {};
     const targetId = pidTarget === undefined ? undefined : this.#remoteId(pidTarget);
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#containerDirectory(id);
     await createLog(world, directory);
-    const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPaths(id), image);
-    const logPath = `containers/${config.name}_${config.attempt}/${logLink}`;
+    const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPaths(id), inspectImage);
+    const logPath = `containers/${config.name}_${config.attempt}/${logLinkName}`;
     const placement = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
     const { containerId } = await this.#call(criMethods.createContainer, {
       podSandboxId: remoteId,
@@ -243,7 +243,7 @@ export class RemoteRuntime implements ContainerRuntime {
     }).catch((error) => {
       throw error instanceof RuntimeError ? new RuntimeError(error.message, createErrorOptions) : error;
     });
-    this.#containers.set(id, { remoteId: containerId, inputs: inputsOf(config) });
+    this.#containers.set(id, { remoteId: containerId, inputs: formatInputs(config) });
     return id;
   }
 
@@ -281,19 +281,19 @@ export class RemoteRuntime implements ContainerRuntime {
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     const { containers } = await this.#call(criMethods.listContainers, { filter: this.#nodeFilter(podSandboxId) });
     if (podSandboxId === undefined) this.#forgetUnlisted(containers);
-    const listed = containers.map((container) => [idOf(container), container] as const);
-    for (const [id, container] of listed)
+    const listedContainers = containers.map((container) => [kubeletIdOf(container), container] as const);
+    for (const [id, container] of listedContainers)
       this.#containers.set(id, {
         remoteId: container.id,
         inputs: fromPairs(container.annotations)[inputsAnnotation] ?? '',
       });
-    const statuses = await Promise.all(listed.map(([id, container]) => this.#status(id, container)));
+    const statuses = await Promise.all(listedContainers.map(([id, container]) => this.#status(id, container)));
     return statuses.filter((status) => status !== undefined);
   }
 
   /** Forgets all containers that are not in the runtime's complete list. */
-  #forgetUnlisted(listed: readonly Container[]): void {
-    const present = new Set(listed.map(({ id }) => id));
+  #forgetUnlisted(listedContainers: readonly Container[]): void {
+    const present = new Set(listedContainers.map(({ id }) => id));
     for (const [id, { remoteId }] of this.#containers)
       if (!present.has(remoteId)) this.#containers.delete(id);
     for (const id of this.#statuses.keys()) if (!present.has(id)) this.#statuses.delete(id);
@@ -326,7 +326,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
     const { stats } = await this.#call(criMethods.listContainerStats, { filter: this.#nodeFilter() });
-    return toStats(stats, this.#containers).filter(({ id }) => isRequested(request, id));
+    return toStats(stats, this.#containers).filter(({ id }) => isContainerRequested(request, id));
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
@@ -436,8 +436,8 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   #nodeFilter(uid?: string) {
-    const node = toPairs({ [labels.node]: this.#options.dataDirectory });
-    return { labelSelector: uid === undefined ? node : [...node, { key: labels.uid, value: uid }] };
+    const node = toPairs({ [labelKeys.node]: this.#options.dataDirectory });
+    return { labelSelector: uid === undefined ? node : [...node, { key: labelKeys.uid, value: uid }] };
   }
 
   #containerDirectory(containerId: string): string {
@@ -475,6 +475,6 @@ export class RemoteRuntime implements ContainerRuntime {
 const requiredConditions = new Set(['RuntimeReady', 'NetworkReady']);
 const createErrorOptions = { reason: 'CreateContainerError' };
 
-function idOf({ labels: pairs, metadata }: Container): string {
-  return `${fromPairs(pairs)[labels.uid]}_${metadata?.name}_${metadata?.attempt}`;
+function kubeletIdOf({ labels: pairs, metadata }: Container): string {
+  return `${fromPairs(pairs)[labelKeys.uid]}_${metadata?.name}_${metadata?.attempt}`;
 }

@@ -13,9 +13,9 @@ function pairWithKubeletIds<T extends { readonly attributes?: { readonly id: str
   records: readonly T[],
   remoteIds: RemoteIds,
 ): (readonly [id: string, record: T])[] {
-  const ids = new Map([...remoteIds].map(([id, { remoteId }]) => [remoteId, id]));
+  const kubeletIdsByRemoteId = new Map([...remoteIds].map(([id, { remoteId }]) => [remoteId, id]));
   return records.flatMap((record) => {
-    const id = ids.get(record.attributes?.id ?? '');
+    const id = kubeletIdsByRemoteId.get(record.attributes?.id ?? '');
     return id === undefined ? [] : [[id, record] as const];
   });
 }

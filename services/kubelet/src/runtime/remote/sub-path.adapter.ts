@@ -22,10 +22,10 @@ export async function bindSubPath(
   let currentHandle = await open(volume, constants.O_DIRECTORY);
   try {
     for (const name of path.split('/').filter((part) => part !== '')) {
-      const outer = currentHandle;
-      const childPath = join(`/proc/self/fd/${outer.fd}`, name);
+      const parentHandle = currentHandle;
+      const childPath = join(`/proc/self/fd/${parentHandle.fd}`, name);
       currentHandle = await open(childPath, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-      await outer.close();
+      await parentHandle.close();
     }
     const source = `/proc/${process.pid}/fd/${currentHandle.fd}`;
     if ((await stat(source)).isDirectory()) await mkdir(target, { recursive: true });

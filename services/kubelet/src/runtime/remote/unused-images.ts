@@ -19,7 +19,7 @@ const pauseImagePattern = /[/-]pause:[^/]+$/;
  * not report this, so an image that is new to this kubelet counts as used when it is first seen.
  */
 export class UnusedImages {
-  readonly #lastUsedMs = new Map<string, number>();
+  readonly #lastUsedAtMs = new Map<string, number>();
 
   /**
    * Returns the images that may be removed, least recently used first. `used` has the ids and names of the
@@ -27,15 +27,15 @@ export class UnusedImages {
    */
   select(images: readonly RemoteImage[], used: ReadonlySet<string>, nowMs: number): RemoteImage[] {
     const present = new Set(images.map(({ id }) => id));
-    for (const id of this.#lastUsedMs.keys()) if (!present.has(id)) this.#lastUsedMs.delete(id);
+    for (const id of this.#lastUsedAtMs.keys()) if (!present.has(id)) this.#lastUsedAtMs.delete(id);
     for (const { id, repoTags } of images) {
       const isUsed = used.has(id) || repoTags.some((name) => used.has(name));
-      if (isUsed || !this.#lastUsedMs.has(id)) this.#lastUsedMs.set(id, nowMs);
+      if (isUsed || !this.#lastUsedAtMs.has(id)) this.#lastUsedAtMs.set(id, nowMs);
     }
-    const lastUsedMs = ({ id }: RemoteImage) => this.#lastUsedMs.get(id) ?? nowMs;
+    const lastUseTimeOf = ({ id }: RemoteImage) => this.#lastUsedAtMs.get(id) ?? nowMs;
     return images
       .filter(({ pinned, repoTags }) => !pinned && !repoTags.some((name) => pauseImagePattern.test(name)))
-      .filter((image) => nowMs - lastUsedMs(image) >= unusedMinMs)
-      .sort((a, b) => lastUsedMs(a) - lastUsedMs(b));
+      .filter((image) => nowMs - lastUseTimeOf(image) >= unusedMinMs)
+      .sort((a, b) => lastUseTimeOf(a) - lastUseTimeOf(b));
   }
 }

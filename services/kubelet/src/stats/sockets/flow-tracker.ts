@@ -13,7 +13,7 @@ export interface SocketLists {
    * True if the previous reading did not scan for new connections. A newly seen connection may then be older
    * than one sampling period, so its bytes are not counted.
    */
-  readonly isLate?: boolean;
+  readonly hasSkippedScans?: boolean;
 }
 
 interface TrackedConnection {
@@ -36,7 +36,7 @@ export class FlowTracker {
   #connectionsByCookie = new Map<number, TrackedConnection>();
 
   addReading(
-    { tcp, udp = [], isLate }: SocketLists,
+    { tcp, udp = [], hasSkippedScans }: SocketLists,
     sampleTime: SampleTime,
   ): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
     const listeners = tcp.filter(({ state }) => state === 'listening');
@@ -49,18 +49,18 @@ export class FlowTracker {
       const previousConnection = previousConnections.get(socket.cookie);
       // A connection keeps its direction when its listener closes.
       const direction = previousConnection?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
-      const periodMs = isLate && previousConnection === undefined ? 0 : sampleTime.periodMs;
+      const periodMs = hasSkippedScans && previousConnection === undefined ? 0 : sampleTime.periodMs;
       const flow = flowOf(socket, { direction, previousConnection, periodMs, timeMs: sampleTime.timeMs });
       const key = `${direction} ${flow.peerAddress} ${flow.port}`;
       this.#connectionsByCookie.set(socket.cookie, { socket, flow });
       flowsByPeer.set(key, mergeFlows(flow, flowsByPeer.get(key)));
     }
-    const listening = [...listeningOf('TCP', listeners), ...listeningOf('UDP', udp)];
+    const listeningSockets = [...toListeningSockets('TCP', listeners), ...toListeningSockets('UDP', udp)];
     const flows = [...flowsByPeer.values()].sort((a, b) => b.stalled - a.stalled);
     return {
-      listening: listening.slice(0, entriesMax),
+      listening: listeningSockets.slice(0, entriesMax),
       flows: flows.slice(0, entriesMax),
-      isTruncated: Math.max(listening.length, flows.length) > entriesMax || undefined,
+      isTruncated: Math.max(listeningSockets.length, flows.length) > entriesMax || undefined,
     };
   }
 }
@@ -75,7 +75,7 @@ function isExternalConnection(
 }
 
 /** Lists each listening address once. With SO_REUSEPORT, several sockets share an address. */
-function listeningOf(
+function toListeningSockets(
   protocol: ListeningSocket['protocol'],
   sockets: readonly KernelSocket[],
 ): ListeningSocket[] {

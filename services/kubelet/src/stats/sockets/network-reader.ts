@@ -24,7 +24,7 @@ export class NetworkReader {
   readonly #table: SocketTable;
   readonly #namespacePath: string;
   #connections: readonly KernelSocket[] = [];
-  #lookups: readonly Uint8Array[] | undefined;
+  #lookupRequests: readonly Uint8Array[] | undefined;
   #udp: SocketLists['udp'];
   #readings = 0;
   readingsSinceScan = 0;
@@ -37,7 +37,7 @@ export class NetworkReader {
 
   async read({ scan }: { readonly scan: boolean }): Promise<SocketLists> {
     const isScan = scan || this.#readings === 0 || this.#connections.length > lookupsPerRequestMax;
-    const isLate = this.readingsSinceScan > 0;
+    const hasSkippedScans = this.readingsSinceScan > 0;
     this.readingsSinceScan = isScan ? 0 : this.readingsSinceScan + 1;
     const [tcp, udp] = await Promise.all([
       isScan ? this.#scan() : this.#refresh(),
@@ -45,21 +45,21 @@ export class NetworkReader {
     ]);
     this.#udp = udp;
     this.#readings += 1;
-    return { tcp, udp, isLate };
+    return { tcp, udp, hasSkippedScans };
   }
 
   async #scan(): Promise<KernelSocket[]> {
     const sockets = await this.#table.list(allTcpRequest, this.#namespacePath);
     this.#connections = sockets.filter(({ state, inode }) => state !== 'listening' && inode !== 0);
-    this.#lookups = undefined;
+    this.#lookupRequests = undefined;
     return sockets;
   }
 
   async #refresh(): Promise<KernelSocket[]> {
-    this.#lookups ??= this.#connections.map(tcpLookupRequest);
+    this.#lookupRequests ??= this.#connections.map(tcpLookupRequest);
     const [listeners, connections] = await Promise.all([
       this.#table.list(tcpListenersRequest, this.#namespacePath),
-      this.#table.lookUp(this.#lookups, this.#namespacePath),
+      this.#table.lookUp(this.#lookupRequests, this.#namespacePath),
     ]);
     return listeners.concat(connections.filter((socket) => socket !== undefined));
   }

@@ -44,7 +44,7 @@ export class SocketSampler {
 
   start(): void {
     const { telemetry, runtime } = this.#dependencies;
-    if (telemetry.journal.isKept && runtime.ListSocketSources !== undefined) this.#schedule(socketSampleMs);
+    if (telemetry.journal.isEnabled && runtime.ListSocketSources !== undefined) this.#schedule(socketSampleMs);
   }
 
   stop(): void {

@@ -19,7 +19,7 @@ export const confinement: readonly Behaviour[] = [
     },
     createRejectedPod: (node, name) => createPod(node, name, { hostUsers: false, containers: [scriptContainer('true')] }),
     run: async (node) => {
-      const inspection = [
+      const checkScript = [
         'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
         'stat -c "%u:%g %n" /usr /data /etc/hosts /data/new',
         'echo complete; exec sleep 300',
@@ -29,7 +29,7 @@ export const confinement: readonly Behaviour[] = [
           hostUsers: false,
           volumes: [{ name: 'data', emptyDir: {} }],
           containers: [
-            scriptContainer(inspection.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+            scriptContainer(checkScript.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
           ],
         });
       const pods = [withUserNamespace('users-1'), withUserNamespace('users-2')] as const;
@@ -52,16 +52,16 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'seccompProfile RuntimeDefault: system calls are filtered, and capabilities allow more of them',
-    not: { process: 'the process runtime sets no filters' },
+    unsupportedBy: { process: 'the process runtime sets no filters' },
     run: async (node) => {
-      const inspection = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
+      const checkScript = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
       const withSeccomp = (type: string, addedCapabilities: readonly string[]) => ({
         securityContext: { seccompProfile: { type }, capabilities: { add: [...addedCapabilities] } },
       });
       const runCheckScript = (name: string, type: string, addedCapabilities: readonly string[]) =>
         createPod(node, name, {
           ...neverRestart,
-          containers: [scriptContainer(inspection, withSeccomp(type, addedCapabilities))],
+          containers: [scriptContainer(checkScript, withSeccomp(type, addedCapabilities))],
         }).output();
       const [filteredOutput, adminOutput, unconfined] = await Promise.all([
         runCheckScript('filtered', 'RuntimeDefault', []),
@@ -81,7 +81,7 @@ export const confinement: readonly Behaviour[] = [
   },
   {
     name: 'RuntimeDefault returns ENOSYS for unknown system calls, so that programs fall back to older ones',
-    not: { process: 'the process runtime sets no filters' },
+    unsupportedBy: { process: 'the process runtime sets no filters' },
     run: async (node) => {
       const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
       const command = ['perl', '-e', 'syscall(999); print $! + 0'];

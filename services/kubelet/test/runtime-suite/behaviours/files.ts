@@ -87,12 +87,12 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'emptyDir: shared by the pod’s containers, kept when they restart, deleted with the pod',
     run: async (node) => {
-      const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+      const dataMount = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
       const pod = createPod(node, 'empty-dir', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          { ...scriptContainer('echo written >file; exec sleep 60', mounted), name: 'writer' },
-          scriptContainer('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', mounted),
+          { ...scriptContainer('echo written >file; exec sleep 60', dataMount), name: 'writer' },
+          scriptContainer('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', dataMount),
         ],
       });
       await pod.untilLogged('written\n');
@@ -102,7 +102,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       await pod.delete();
       await world.timers.sleep(100);
       await pod.until('gone', () => true);
-      for (let n = 0; n < 100 && (await world.disk.exists(sandbox?.directory ?? '/')); n += 1)
+      for (let attempt = 0; attempt < 100 && (await world.disk.exists(sandbox?.directory ?? '/')); attempt += 1)
         await world.timers.sleep(50);
       assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), 'nothing of it is on disk');
     },
@@ -123,7 +123,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.equal(await pod.output(), 'kept\ntmpfs\n');
       const volumeExists = async () =>
         (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
-      for (let n = 0; n < 100 && (await volumeExists()); n += 1) await world.timers.sleep(50);
+      for (let attempt = 0; attempt < 100 && (await volumeExists()); attempt += 1) await world.timers.sleep(50);
       assert.ok(!(await volumeExists()), 'a finished pod holds no memory');
     },
   },
@@ -226,7 +226,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'mounted paths work everywhere, also within scripts and programs',
-    not: { process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts' },
+    unsupportedBy: { process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts' },
     run: async (node) => {
       const pod = createPod(node, 'mounted', {
         ...neverRestart,
@@ -242,7 +242,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'readOnly mounts cannot be written to',
-    not: { process: 'a mount is only another path to the same directory' },
+    unsupportedBy: { process: 'a mount is only another path to the same directory' },
     run: async (node) => {
       const pod = createPod(node, 'read-only', {
         ...neverRestart,
@@ -301,8 +301,8 @@ export const fileBehaviours: readonly Behaviour[] = [
       ]);
       await session.write(new TextEncoder().encode('hello\n'));
       session.endInput();
-      const [out, stderr] = await Promise.all([textOf(session.stdout), textOf(session.stderr)]);
-      assert.deepEqual([out, stderr, await session.exited], ['hello green\n', 'bad\n', 7]);
+      const [stdout, stderr] = await Promise.all([textOf(session.stdout), textOf(session.stderr)]);
+      assert.deepEqual([stdout, stderr, await session.exited], ['hello green\n', 'bad\n', 7]);
       assert.equal(await pod.exec('ls', '/data'), 'here\n');
       assert.match(await pod.exec('env'), /^dotted\.name=kept$/m);
       const missingProgramExec = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);

@@ -4,7 +4,7 @@ import type { Behaviour } from '../behaviour.js';
 import { type TestNode, scriptContainer, TestPod, textOf } from '../harness.js';
 
 /** The runtimes that skip most of these tests, with the reason. */
-const not = { process: 'processes have no OCI images' };
+const unsupportedBy = { process: 'processes have no OCI images' };
 
 /** Starts a pod that runs the test image defined in app-image.ts. */
 const createAppPod = (node: TestNode, name: string, container: Container, spec: object = {}) =>
@@ -26,23 +26,23 @@ export const imageSettings: readonly Behaviour[] = [
   {
     name: 'an image volume mounts an image or one of its directories, read-only (containerd 2.2 and later)',
     sinceContainerd: '2.2',
-    not,
+    unsupportedBy,
     rejectedBy: { cri: /image volumes need containerd 2\.1/ },
     createRejectedPod: (node, name) => withImageVolume(node, name, 'app', scriptContainer('true')),
     run: async (node) => {
-      const mounts = (mountPath: string, subPath: string) => ({
+      const mountsWithSubPath = (mountPath: string, subPath: string) => ({
         volumeMounts: [
           { name: 'image', mountPath: '/image' },
           { name: 'image', mountPath, subPath },
         ],
       });
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
-      const pod = withImageVolume(node, 'of-image', 'app', scriptContainer(scriptText, mounts('/part', 'opt/data')));
+      const pod = withImageVolume(node, 'of-image', 'app', scriptContainer(scriptText, mountsWithSubPath('/part', 'opt/data')));
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
       for (const [name, reference, overrides, expectedEvent] of [
-        ['image-lacks', 'app', mounts('/part', 'var/run'), /"var\/run" is not a folder of the image/],
+        ['image-lacks', 'app', mountsWithSubPath('/part', 'var/run'), /"var\/run" is not a folder of the image/],
         ['image-absent', 'absent', {}, /Failed to pull image "absent"/],
-        ['image-nested', 'app', mounts('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
+        ['image-nested', 'app', mountsWithSubPath('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
       ] as const) {
         const failingPod = withImageVolume(node, name, reference, scriptContainer('true', overrides));
         await failingPod.until(String(expectedEvent), () => expectedEvent.test(failingPod.events().join('\n')));
@@ -51,7 +51,7 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'an image volume can mount a built-in image, read-only',
-    not: { cri: 'containerd has no built-in images' },
+    unsupportedBy: { cri: 'containerd has no built-in images' },
     run: async (node) => {
       const command = ['sh', '-c', 'cat $0; rm $0', '/image/image.json'];
       for (const name of ['of-folder', 'of-folder-again'])
@@ -63,11 +63,11 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'an image’s USER and groups apply; runAsUser also replaces the group, and the primary group is also a supplementary group',
-    not,
+    unsupportedBy,
     run: async (node) => {
-      const ids = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
+      const printIdsScript = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
       const identityOf = async (name: string, securityContext: object) => {
-        const output = await createAppPod(node, name, scriptContainer(ids), { securityContext }).output();
+        const output = await createAppPod(node, name, scriptContainer(printIdsScript), { securityContext }).output();
         return `${output.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(output)?.[1]}`;
       };
       const identities = await Promise.all([
@@ -87,7 +87,7 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'an image’s VOLUME has the image’s files, and is writable with readOnlyRootFilesystem',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const scriptText =
         'cat /data/seed; for at in /data /cache /opt; do touch $at/x 2>/dev/null && echo $at; done';
@@ -100,7 +100,7 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'an image’s STOPSIGNAL is used to stop its container',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const scriptText = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
       const pod = createAppPod(node, 'stop-signal', scriptContainer(scriptText));
@@ -111,7 +111,7 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'a mountPath can pass through dangling symlinks in the image',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const volumes = [
         {
@@ -129,7 +129,7 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'a program’s file capabilities apply if the container has them, even without privilege escalation',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const securityContext = {
         allowPrivilegeEscalation: false,
@@ -151,13 +151,13 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'the command is executed as it is: its path may contain =, and a script needs #!',
-    not,
+    unsupportedBy,
     run: async (node) => {
-      const odd = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
+      const equalsSignPod = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
       const plain = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
       const directoryPod = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
       const missingPathPod = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
-      assert.equal(await odd.output(), 'script echo x\n');
+      assert.equal(await equalsSignPod.output(), 'script echo x\n');
       assert.match(await plain.output(), /exec format error/i);
       assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
       assert.match((await directoryPod.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
@@ -169,7 +169,7 @@ export const imageSettings: readonly Behaviour[] = [
   },
   {
     name: 'every user can open /dev/stdin, /dev/stdout and /dev/stderr: in containers, commands, probes, at terminals',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const readinessProbe = { exec: { command: ['sh', '-c', 'echo ok >/dev/stdout'] }, timeoutSeconds: 20 };
       const pod = createAppPod(

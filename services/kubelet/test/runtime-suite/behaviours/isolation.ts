@@ -40,7 +40,7 @@ async function httpGetWithRetry(host: string): Promise<string> {
  * Tests of how each container runtime isolates the network, processes, file system and users of a pod, and of
  * the settings that it rejects.
  */
-export const isolation: readonly Behaviour[] = [
+export const isolationBehaviours: readonly Behaviour[] = [
   {
     name: 'two pods listen on the same port, each at its own address',
     run: async (node) => {
@@ -72,7 +72,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'localhost reaches the containers of the same pod, but not those of other pods',
-    not: { process: 'all pods share the host’s loopback interface' },
+    unsupportedBy: { process: 'all pods share the host’s loopback interface' },
     run: async (node) => {
       const clientScript =
         "const go = () => require('node:http').get('http://127.0.0.1:8080', (r) => r.on('data', (d) => console.log(String(d)))).on('error', () => setTimeout(go, 50)); go()";
@@ -99,7 +99,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'port-forward to a server that only listens on localhost',
-    not: { process: 'pods have no loopback interface of their own' },
+    unsupportedBy: { process: 'pods have no loopback interface of their own' },
     run: async (node) => {
       const pod = createPod(node, 'forward-inside', {
         containers: [
@@ -132,7 +132,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a pod has its own interface with its address, and sees no other',
-    not: { process: sharedNamespacesReason },
+    unsupportedBy: { process: sharedNamespacesReason },
     run: async (node) => {
       const pod = createPod(node, 'interfaces', {
         ...neverRestart,
@@ -147,7 +147,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'hostname, /etc/hosts with hostAliases, /etc/resolv.conf with dnsConfig',
-    not: { process: 'only the HOSTNAME variable is set; the files are the host’s' },
+    unsupportedBy: { process: 'only the HOSTNAME variable is set; the files are the host’s' },
     run: async (node) => {
       const pod = createPod(node, 'named', {
         ...neverRestart,
@@ -171,7 +171,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a pid namespace for each container',
-    not: { process: sharedNamespacesReason },
+    unsupportedBy: { process: sharedNamespacesReason },
     run: async (node) => {
       const pod = createPod(node, 'pids', {
         ...neverRestart,
@@ -214,7 +214,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: '/dev/shm belongs to the pod and is shared by its containers',
-    not: { process: sharedNamespacesReason },
+    unsupportedBy: { process: sharedNamespacesReason },
     run: async (node) => {
       const pod = createPod(node, 'shm', {
         containers: [
@@ -230,7 +230,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a container has its own root file system; others do not see its changes',
-    not: { process: 'containers use the host’s file system' },
+    unsupportedBy: { process: 'containers use the host’s file system' },
     run: async (node) => {
       const text =
         'echo mine >/etc/isolation-kubelab; echo mine >/usr/bin/isolation-kubelab; cat /etc/isolation-kubelab; ls /tmp | grep -vc kubelab; cat /etc/shadow /etc/shadow- /etc/ssl/private/* 2>/dev/null | wc -c';
@@ -241,7 +241,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a device node that a container creates gives it no access to the host’s devices',
-    not: { process: 'containers use the host’s file system' },
+    unsupportedBy: { process: 'containers use the host’s file system' },
     run: async (node) => {
       // Character device 1:11 is /dev/kmsg, which any user may open for writing.
       const text = `for at in /node /dev/node /data/node; do
@@ -261,7 +261,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'readOnlyRootFilesystem, with writable volumes',
-    not: { process: 'containers use the host’s file system' },
+    unsupportedBy: { process: 'containers use the host’s file system' },
     run: async (node) => {
       const pod = createPod(node, uniqueName('read-only-root'), {
         ...neverRestart,
@@ -287,7 +287,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'runAsUser, runAsGroup, supplementalGroups, fsGroup',
-    not: { process: kubeletUserReason },
+    unsupportedBy: { process: kubeletUserReason },
     run: async (node) => {
       const pod = createPod(node, 'users', {
         ...neverRestart,
@@ -308,7 +308,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'runAsNonRoot refuses an image that runs as root',
-    not: { process: kubeletUserReason },
+    unsupportedBy: { process: kubeletUserReason },
     run: async (node) => {
       const pod = createPod(node, 'non-root', {
         securityContext: { runAsNonRoot: true },
@@ -325,14 +325,14 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'capabilities: the default set, add, drop; allowPrivilegeEscalation: false',
-    not: { process: kubeletUserReason },
+    unsupportedBy: { process: kubeletUserReason },
     run: async (node) => {
       const text = 'grep -E "CapBnd|NoNewPrivs" /proc/self/status';
       const withCapabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
       const defaultCapsPod = createPod(node, 'caps-usual', { ...neverRestart, containers: [scriptContainer(text)] });
-      const none = createPod(node, 'caps-none', {
+      const noCapsPod = createPod(node, 'caps-none', {
         ...neverRestart,
         containers: [scriptContainer(text, withCapabilities([], ['ALL']))],
       });
@@ -343,7 +343,7 @@ export const isolation: readonly Behaviour[] = [
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
       const defaultMask = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
       assert.match(await defaultCapsPod.output(), new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`));
-      assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
+      assert.match(await noCapsPod.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
       assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },
   },
@@ -387,7 +387,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'mountPropagation: Bidirectional is refused',
-    not: { cri: 'the runtime supports it' },
+    unsupportedBy: { cri: 'the runtime supports it' },
     rejectedBy: { process: /Bidirectional is not supported/, namespace: /Bidirectional is not supported/ },
     createRejectedPod: (node, name) =>
       createPod(node, name, {

@@ -95,13 +95,13 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'init containers run one after the other before all others',
     run: async (node) => {
-      const init = (name: string, text: string) => ({ ...scriptContainer(text, inDataVolume), name });
+      const makeInitContainer = (name: string, text: string) => ({ ...scriptContainer(text, inDataVolume), name });
       const pod = createTestPod(node, 'init', {
         ...withDataVolume,
         ...neverRestart,
         initContainers: [
-          init('one', 'echo 1 >>order; sleep 0.2; echo 1 >>order'),
-          init('two', 'echo 2 >>order'),
+          makeInitContainer('one', 'echo 1 >>order; sleep 0.2; echo 1 >>order'),
+          makeInitContainer('two', 'echo 2 >>order'),
         ],
         containers: [scriptContainer('cat order', inDataVolume)],
       });
@@ -247,7 +247,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'PID 1 receives only the signals that it handles',
-    not: { process: 'a container is an ordinary host process' },
+    unsupportedBy: { process: 'a container is an ordinary host process' },
     run: async (node) => {
       const pod = createTestPod(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
       await pod.untilReady();
@@ -275,12 +275,12 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const customPathPod = createScriptPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',
       });
-      const log = createScriptPod('message-log', 'echo the log; exit 1', {
+      const logFallbackPod = createScriptPod('message-log', 'echo the log; exit 1', {
         terminationMessagePolicy: 'FallbackToLogsOnError',
       });
       assert.equal((await defaultPathPod.terminated()).message, 'why\n');
       assert.equal((await customPathPod.terminated()).message, 'there\n');
-      assert.equal((await log.terminated()).message, 'the log\n');
+      assert.equal((await logFallbackPod.terminated()).message, 'the log\n');
     },
   },
   {

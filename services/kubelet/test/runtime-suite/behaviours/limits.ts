@@ -6,13 +6,13 @@ import { scrapeCadvisor } from './usage.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
-const noCgroups = 'the process runtime has no cgroups';
+const noCgroupsReason = 'the process runtime has no cgroups';
 
 /** Tests of limits that cgroups enforce. They run only where cgroups can be written. */
-export const limits: readonly Behaviour[] = [
+export const limitBehaviours: readonly Behaviour[] = [
   {
     name: 'memory limits: OOMKilled, exit code 137',
-    not: { process: 'only checked every second, without cgroups' },
+    unsupportedBy: { process: 'only checked every second, without cgroups' },
     run: async (node) => {
       const allocateForever = 'const all = []; setInterval(() => all.push(Buffer.alloc(8 << 20, 1)), 1)';
       const pod = createPod(node, 'oom', {
@@ -32,7 +32,7 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'containers share the memory limit of their pod',
-    not: {
+    unsupportedBy: {
       process: 'only checked every second, without cgroups',
       cri: 'each container gets the whole limit, with a warning',
     },
@@ -44,21 +44,21 @@ export const limits: readonly Behaviour[] = [
         resources: { limits: { memory: '180Mi' } },
         containers,
       });
-      const isKilled = ({ name }: { name: string }) =>
+      const isOomKilled = ({ name }: { name: string }) =>
         pod.status(name)?.state?.terminated?.reason === 'OOMKilled';
-      await pod.until('one container is killed', () => containers.some(isKilled));
+      await pod.until('one container is killed', () => containers.some(isOomKilled));
     },
   },
   {
     name: 'a container reads its memory limit in /sys/fs/cgroup, and cannot change it',
-    not: { process: noCgroups },
+    unsupportedBy: { process: noCgroupsReason },
     run: async (node) => {
-      const inspection = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
+      const checkScript = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
         cat $file; (echo 200000000 >$file) 2>/dev/null || echo protected`;
       const resources = { limits: { memory: '96Mi' } };
       const pod = createPod(node, 'own-limit', {
         ...neverRestart,
-        containers: [scriptContainer(inspection, { resources })],
+        containers: [scriptContainer(checkScript, { resources })],
       });
       const program = createPod(node, 'node-limit', {
         ...neverRestart,
@@ -70,7 +70,7 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'CPU limits: a container gets no more than its share of CPU time',
-    not: { process: noCgroups },
+    unsupportedBy: { process: noCgroupsReason },
     run: async (node) => {
       const pod = createPod(node, 'cpu', {
         containers: [scriptContainer('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
@@ -101,7 +101,7 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'process limits: a pod cannot use up the host’s PIDs',
-    not: { process: noCgroups, cri: 'the runtime’s own configuration applies' },
+    unsupportedBy: { process: noCgroupsReason, cri: 'the runtime’s own configuration applies' },
     run: async (node) => {
       const pod = createPod(node, 'pid-limit', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();

@@ -5,7 +5,7 @@ import type { Behaviour } from '../behaviour.js';
 import { type TestNode, scriptContainer, TestPod } from '../harness.js';
 
 /** The runtimes that skip these tests, with the reason. */
-const not = { process: 'everything runs as the kubelet’s user' };
+const unsupportedBy = { process: 'everything runs as the kubelet’s user' };
 
 /** Runs a shell script in a pod that mounts `volume` at /v, and returns its output. */
 function runWithVolume(
@@ -39,10 +39,10 @@ export function createBoundPvc({ api }: TestNode, name: string, spec: object, an
 }
 
 /** Tests of the owners and modes of files in volumes. Expected values follow Kubernetes' pkg/volume. */
-export const owners: readonly Behaviour[] = [
+export const volumeOwnership: readonly Behaviour[] = [
   {
     name: 'the image’s user can read a token; runAsUser or fsGroup restrict it to that user or group',
-    not,
+    unsupportedBy,
     run: async (node) => {
       // The test's API responds to a TokenRequest with the fields of the stored object.
       const status = { token: 'secret', expirationTimestamp: '2100-01-01T00:00:00Z' };
@@ -50,24 +50,24 @@ export const owners: readonly Behaviour[] = [
       const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata, status };
       node.api.put('serviceaccounts', account);
       const volume = { projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
-      const inspect = (name: string, spec: Partial<PodSpec>) =>
+      const readPermissions = (name: string, spec: Partial<PodSpec>) =>
         runWithVolume(node, name, 'stat -L -c "%u %g %a" token; test -r token || echo denied', {
           volume,
           ...spec,
         });
-      const otherUser = scriptContainer('true', { name: 'init', securityContext: { runAsUser: 7 } });
+      const otherUserContainer = scriptContainer('true', { name: 'init', securityContext: { runAsUser: 7 } });
       const output = await Promise.all([
-        inspect('token-any', {}),
-        inspect('token-user', { securityContext: { runAsUser: 1000 } }),
-        inspect('token-group', { securityContext: { fsGroup: 2000 } }),
-        inspect('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUser] }),
+        readPermissions('token-any', {}),
+        readPermissions('token-user', { securityContext: { runAsUser: 1000 } }),
+        readPermissions('token-group', { securityContext: { fsGroup: 2000 } }),
+        readPermissions('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUserContainer] }),
       ]);
       assert.deepEqual(output, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
     },
   },
   {
     name: 'files of a Secret belong to root and to fsGroup, which may read them',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const metadata = { name: 'tls', namespace: 'default' };
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: btoa('hush') } };
@@ -87,7 +87,7 @@ export const owners: readonly Behaviour[] = [
   },
   {
     name: 'every user of a pod can write to a PVC from the local provisioner',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const hostPath = { path: `${node.directory}/volumes/pvc-open`, type: 'DirectoryOrCreate' };
       const volume = createBoundPvc(
@@ -106,15 +106,15 @@ export const owners: readonly Behaviour[] = [
   },
   {
     name: 'fsGroup owns the files of a local volume; OnRootMismatch skips a volume whose root it owns',
-    not,
+    unsupportedBy,
     run: async (node) => {
       const path = `${node.directory}/local`;
-      const outside = `${node.directory}/beside-local`;
+      const outsideFile = `${node.directory}/beside-local`;
       await mkdir(path, { mode: 0o700 });
-      for (const file of [`${path}/old`, outside]) await writeFile(file, '', { mode: 0o600 });
-      await symlink(outside, `${path}/link`);
+      for (const file of [`${path}/old`, outsideFile]) await writeFile(file, '', { mode: 0o600 });
+      await symlink(outsideFile, `${path}/link`);
       const volume = createBoundPvc(node, 'local', { local: { path } });
-      const inspect = async (fsGroupChangePolicy: string) => {
+      const readPermissions = async (fsGroupChangePolicy: string) => {
         const securityContext = { runAsUser: 1000, fsGroup: 2000, fsGroupChangePolicy };
         const scriptText = 'touch new; stat -c "%u %g %a" . old';
         const output = await runWithVolume(node, `local-${node.pods.length}`, scriptText, {
@@ -124,10 +124,10 @@ export const owners: readonly Behaviour[] = [
         await node.deletePods();
         return output;
       };
-      assert.equal(await inspect('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');
+      assert.equal(await readPermissions('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');
       await chmod(`${path}/old`, 0o600);
-      assert.equal(await inspect('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
-      assert.equal(await inspect('Always'), '0 2000 2770\n0 2000 660\n');
+      assert.equal(await readPermissions('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
+      assert.equal(await readPermissions('Always'), '0 2000 2770\n0 2000 660\n');
       const user = TestPod.create(node, 'local-user', {
         securityContext: { fsGroup: 2000 },
         volumes: [{ name: 'v', ...volume }],
@@ -139,27 +139,27 @@ export const owners: readonly Behaviour[] = [
       });
       await user.untilLogged('changed');
       assert.equal(
-        await inspect('Always'),
+        await readPermissions('Always'),
         '0 2000 2770\n0 2000 600\n',
         'no change while the volume is in use',
       );
-      const { gid, mode } = await stat(outside);
+      const { gid, mode } = await stat(outsideFile);
       assert.deepEqual([gid, mode & 0o777], [0, 0o600], 'links are not followed');
     },
   },
   {
     name: 'a new subPath has the mode and the group of its volume',
-    not,
+    unsupportedBy,
     run: async (node) => {
-      const inspect = (name: string, securityContext: object) =>
+      const readPermissions = (name: string, securityContext: object) =>
         runWithVolume(node, name, 'touch x; stat -c "%g %a" .', {
           volume: { emptyDir: {} },
           subPath: 'a/b',
           securityContext,
         });
       const output = await Promise.all([
-        inspect('sub-path-user', { runAsUser: 1000 }),
-        inspect('sub-path-group', { runAsUser: 1000, fsGroup: 2000 }),
+        readPermissions('sub-path-user', { runAsUser: 1000 }),
+        readPermissions('sub-path-group', { runAsUser: 1000, fsGroup: 2000 }),
       ]);
       assert.deepEqual(output, ['0 777\n', '2000 2777\n']);
     },

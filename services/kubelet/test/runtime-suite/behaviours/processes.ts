@@ -11,7 +11,7 @@ const hostProcessReason = 'a container is an ordinary host process';
 export const processes: readonly Behaviour[] = [
   {
     name: 'a workingDir is created, and no shell interprets its name',
-    not: { process: 'it must exist on the host' },
+    unsupportedBy: { process: 'it must exist on the host' },
     run: async (node) => {
       const unusualPath = "/a\"b 'c' `id` $(id -u)";
       const unusualPathPod = createPod(node, 'odd-folder', {
@@ -30,7 +30,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a container’s environment variables do not affect programs outside it',
-    not: { process: hostProcessReason },
+    unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
       const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
       const pod = createPod(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
@@ -46,20 +46,20 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a process starts with three file descriptors, umask 022, and no ignored or blocked signals',
-    not: { process: hostProcessReason },
+    unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
-      const inspection = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
+      const checkScript = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
       const expectedOutput = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
-      const pod = createPod(node, 'start-state', { containers: [scriptContainer(`${inspection}; exec sleep 60`)] });
+      const pod = createPod(node, 'start-state', { containers: [scriptContainer(`${checkScript}; exec sleep 60`)] });
       assert.match(await pod.untilLogged('SigIgn'), expectedOutput);
       await pod.untilReady();
-      assert.match(await pod.exec('sh', '-c', inspection), expectedOutput);
+      assert.match(await pod.exec('sh', '-c', checkScript), expectedOutput);
     },
   },
   {
     name: 'a process that a command leaves in the background keeps running; a command that times out is killed',
-    not: { process: 'all processes of a command are killed when it exits' },
+    unsupportedBy: { process: 'all processes of a command are killed when it exits' },
     run: async (node) => {
       const pod = createPod(node, 'background', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
@@ -78,7 +78,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a process that a hook leaves in the background can keep writing',
-    not: { process: 'the hook lasts as long as that process' },
+    unsupportedBy: { process: 'the hook lasts as long as that process' },
     run: async (node) => {
       const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
       const scriptText = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
@@ -89,7 +89,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a container can close its terminal and open it again',
-    not: { process: hostProcessReason },
+    unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
       const scriptText = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
       const pod = createPod(node, 'reopened', { ...neverRestart, containers: [scriptContainer(scriptText, { tty: true })] });
@@ -112,16 +112,16 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'each container has its own /dev; a privileged container has the host’s devices',
-    not: { process: hostProcessReason },
+    unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
       const devices = (await listHostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
-      const inspection = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
+      const checkScript = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
       const pod = createPod(node, 'own-dev', {
         ...neverRestart,
         initContainers: [{ ...scriptContainer('echo x >/dev/left'), name: 'first' }],
         containers: [
-          scriptContainer(inspection),
-          { ...scriptContainer(inspection, { securityContext: { privileged: true } }), name: 'all' },
+          scriptContainer(checkScript),
+          { ...scriptContainer(checkScript, { securityContext: { privileged: true } }), name: 'all' },
         ],
       });
       assert.equal(await pod.output(), '');
@@ -130,7 +130,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'every user can listen on ports below 1024 and use ping',
-    not: { process: hostProcessReason },
+    unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
       const program = `require('net').createServer().listen(80, () => {
         process.stdout.write(require('fs').readFileSync('/proc/sys/net/ipv4/ping_group_range'));
@@ -147,7 +147,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'sysctls also apply to privileged containers and can contain slashes; an invalid value fails the sandbox',
-    not: { process: 'sysctls are refused' },
+    unsupportedBy: { process: 'sysctls are refused' },
     run: async (node) => {
       const withSysctl = (name: string, sysctl: { name: string; value: string }) =>
         createPod(node, name, {

@@ -85,7 +85,7 @@ export const settings: readonly Behaviour[] = [
   },
   {
     name: 'a PVC with readOnly cannot be written to',
-    not: { process: 'a mount is only another path to the same directory' },
+    unsupportedBy: { process: 'a mount is only another path to the same directory' },
     run: async (node) => {
       const path = `${node.directory}/read-only-claim`;
       await mkdir(path);

@@ -52,7 +52,7 @@ export const usage: readonly Behaviour[] = [
   },
   {
     name: '/metrics/cadvisor reports a pod’s network traffic',
-    not: { process: 'pods share the host’s interfaces' },
+    unsupportedBy: { process: 'pods share the host’s interfaces' },
     run: async (node) => {
       const source = `require('net').createServer((socket) => socket.end(Buffer.alloc(4 << 20)))
         .listen(8080, () => console.log('listening'))`;

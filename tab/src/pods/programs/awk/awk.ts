@@ -2,12 +2,12 @@ import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { linesOf } from '../../system/pipe.js';
-import { inputOf, pathOf, readFile } from '../../system/task.js';
-import { type Jump, Machine } from './machine.js';
+import { readInputs, pathOf, readFile } from '../../system/task.js';
+import { type Jump, AwkInterpreter } from './machine.js';
 import { parseAwk } from './parse.js';
 import { requireSupportedName } from './source.js';
 import type { Rule } from './syntax.js';
-import { inputValue, unescapeString } from './values.js';
+import { parseInputValue, unescapeString } from './values.js';
 
 const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
 
@@ -25,7 +25,7 @@ export async function awk(task: Task, args: readonly string[]): Promise<number> 
     throw new UnsupportedError('assignments after the program; use -v');
   }
   const { begin, rules, end } = parseAwk(programText);
-  const interpreter = new Machine(task.stdout);
+  const interpreter = new AwkInterpreter(task.stdout);
   applyOptions(interpreter, options);
   const hasExited = interpreter.runAll(begin) === 'exit';
   if (!hasExited && rules.length + end.length > 0) await processInput(task, options.positionals, interpreter, rules);
@@ -33,7 +33,7 @@ export async function awk(task: Task, args: readonly string[]): Promise<number> 
   return interpreter.exitCode;
 }
 
-function applyOptions({ memory }: Machine, options: Options): void {
+function applyOptions({ memory }: AwkInterpreter, options: Options): void {
   const separator = options.text('F');
   if (separator !== undefined) {
     // `-F'\|'` is a common way to write a literal separator.
@@ -45,14 +45,14 @@ function applyOptions({ memory }: Machine, options: Options): void {
     const [, name, value = ''] = assignmentSyntax.exec(assignment) ?? [];
     if (name === undefined) throw new ProgramError(`-v requires NAME=VALUE, not '${assignment}'`, 2);
     requireSupportedName(name);
-    memory.variable(name).set(inputValue(unescapeString(value)));
+    memory.variable(name).set(parseInputValue(unescapeString(value)));
   }
 }
 
 async function processInput(
   task: Task,
   fileNames: readonly string[],
-  interpreter: Machine,
+  interpreter: AwkInterpreter,
   rules: readonly Rule[],
 ): Promise<void> {
   const { memory } = interpreter;
@@ -63,14 +63,14 @@ async function processInput(
     }
     memory.variable('FILENAME').set(name);
     memory.variable('FNR').set(0);
-    for await (const line of linesOf(inputOf(task, [name]))) {
+    for await (const line of linesOf(readInputs(task, [name]))) {
       memory.readRecord(line);
       if (applyRules(interpreter, rules, activeRangeRules) === 'exit') return;
     }
   }
 }
 
-function applyRules(interpreter: Machine, rules: readonly Rule[], activeRangeRules: Set<Rule>): Jump {
+function applyRules(interpreter: AwkInterpreter, rules: readonly Rule[], activeRangeRules: Set<Rule>): Jump {
   for (const rule of rules) {
     const { pattern, endPattern, action } = rule;
     if (pattern !== undefined && !activeRangeRules.has(rule) && !interpreter.evaluateCondition(pattern)) continue;

@@ -81,7 +81,7 @@ function sprintf(format: string, values: Value[]): string {
     return values.shift();
   };
   return applyFormat(format, {
-    literal: (text) => text,
+    convertLiteral: (text) => text,
     nextFloat: () => toNumber(nextArgument()),
     nextText: (letter) => {
       if (letter === 'b') throw new UnsupportedError('the conversion %b');

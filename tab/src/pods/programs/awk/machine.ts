@@ -2,7 +2,7 @@ import { checkLength, ProgramError, UnsupportedError } from '../../system/errors
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { AwkMemory, type Reference } from './memory.js';
 import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
-import { compileRegex, inputValue, isTrue, splitText, toNumber, toText, type Value } from './values.js';
+import { compileRegex, parseInputValue, isTrue, splitText, toNumber, toText, type Value } from './values.js';
 
 /**
  * The limit of steps for the whole run. A timeout cannot work, because simulated time does not advance while
@@ -16,7 +16,7 @@ export type Jump = 'next' | 'exit' | 'break' | 'continue' | undefined;
 type ExpressionOf<Kind> = Extract<Expression, { kind: Kind }>;
 
 /** Executes the syntax tree of an awk program for the simulated shell. */
-export class Machine {
+export class AwkInterpreter {
   readonly memory = new AwkMemory();
   exitCode = 0;
   readonly #write: (text: string) => void;
@@ -48,7 +48,7 @@ export class Machine {
         this.#evaluate(statement.expression);
         return undefined;
       case 'print':
-        this.#write(memory.trackSize(this.#join(statement.args, 'OFS') + memory.setting('ORS')));
+        this.#write(memory.trackSize(this.#evaluateAndJoin(statement.args, 'OFS') + memory.setting('ORS')));
         return undefined;
       case 'printf':
         this.#write(memory.trackSize(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
@@ -73,7 +73,7 @@ export class Machine {
         return undefined;
       case 'delete':
         if (statement.subscripts.length === 0) memory.array(statement.array).clear();
-        else memory.array(statement.array).delete(this.#join(statement.subscripts, 'SUBSEP'));
+        else memory.array(statement.array).delete(this.#evaluateAndJoin(statement.subscripts, 'SUBSEP'));
         return undefined;
       case 'exit':
         if (statement.code !== undefined) this.exitCode = toNumber(this.#evaluate(statement.code)) & 0xff;
@@ -110,7 +110,7 @@ export class Machine {
       case 'binary':
         return this.#evaluateBinary(expression);
       case 'in':
-        return Number(this.memory.array(expression.array).has(this.#join(expression.subscripts, 'SUBSEP')));
+        return Number(this.memory.array(expression.array).has(this.#evaluateAndJoin(expression.subscripts, 'SUBSEP')));
       case 'conditional':
         return this.#evaluate(this.evaluateCondition(expression.condition) ? expression.ifTrue : expression.ifFalse);
       case 'assignment': {
@@ -176,7 +176,7 @@ export class Machine {
     );
     const array = this.memory.array(target.name);
     array.clear();
-    for (const [index, item] of items.entries()) array.set(String(index + 1), inputValue(item));
+    for (const [index, item] of items.entries()) array.set(String(index + 1), parseInputValue(item));
     return items.length;
   }
 
@@ -185,13 +185,13 @@ export class Machine {
       case 'variable':
         return this.memory.variable(target.name);
       case 'element':
-        return this.memory.element(target.array, this.#join(target.subscripts, 'SUBSEP'));
+        return this.memory.element(target.array, this.#evaluateAndJoin(target.subscripts, 'SUBSEP'));
       case 'field':
         return this.memory.field(this.#evaluate(target.index));
     }
   }
 
-  #join(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
+  #evaluateAndJoin(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
     const texts = expressions.map((expression) => this.#evaluateText(expression));
     const separator = this.memory.setting(separatorName);
     return texts.reduce((joinedText, text) => checkLength(joinedText + separator + text));

@@ -1,5 +1,5 @@
 import { checkLength, ProgramError, textLengthMax, UnsupportedError } from '../../system/errors.js';
-import { inputValue, splitText, toNumber, toText, type Value } from './values.js';
+import { parseInputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 const fieldsMax = 10_000;
 const storedLengthMax = 16 * textLengthMax;
@@ -70,13 +70,13 @@ export class AwkMemory {
 
   setRecord(record: Value): void {
     this.#record = record;
-    this.#fields = splitText(toText(record), this.setting('FS')).map(inputValue);
+    this.#fields = splitText(toText(record), this.setting('FS')).map(parseInputValue);
   }
 
   /** Starts the next record of the input. The input does not count towards the limit on stored text. */
   readRecord(line: string): void {
     for (const name of ['NR', 'FNR']) this.#variables.set(name, toNumber(this.#variables.get(name)) + 1);
-    this.setRecord(inputValue(line));
+    this.setRecord(parseInputValue(line));
   }
 
   /** Counts a value towards the limit on all text that a run stores and prints. */
@@ -94,7 +94,7 @@ export class AwkMemory {
     );
     const separator = this.setting('OFS');
     const [first = '', ...otherFields] = this.#fields.map(toText);
-    this.#record = inputValue(
+    this.#record = parseInputValue(
       this.trackSize(otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
     );
   }

@@ -21,7 +21,7 @@ const bareAssignmentError = (place: string) => new UnsupportedError(`an assignme
 export class ExpressionParser {
   readonly #source: Source;
   /** After `print`, a `>` outside of parentheses is a redirection. */
-  #isPrinting = false;
+  #isInPrintArguments = false;
 
   constructor(source: Source) {
     this.#source = source;
@@ -41,20 +41,20 @@ export class ExpressionParser {
   }
 
   #parseList({ isPrinting }: { readonly isPrinting: boolean }): Expression[] {
-    const wasPrinting = this.#isPrinting;
-    this.#isPrinting = isPrinting;
+    const wasPrinting = this.#isInPrintArguments;
+    this.#isInPrintArguments = isPrinting;
     const items = [this.parseExpression()];
     while (this.#source.acceptToken(/,/y)) {
       this.#source.skipNewlines();
       items.push(this.parseExpression());
     }
-    this.#isPrinting = wasPrinting;
+    this.#isInPrintArguments = wasPrinting;
     return items;
   }
 
   parseExpression(): Expression {
-    return this.#source.nested(() => {
-      const condition = this.#logical(/\|\|/y, () => this.#logical(/&&/y, () => this.#membership()));
+    return this.#source.parseNested(() => {
+      const condition = this.#parseLogical(/\|\|/y, () => this.#parseLogical(/&&/y, () => this.#parseMembership()));
       if (!this.#source.acceptToken(/\?/y)) return condition;
       const ifTrue = this.parseExpression();
       this.#source.expect(/:/y);
@@ -62,15 +62,15 @@ export class ExpressionParser {
     });
   }
 
-  #logical(operators: RegExp, operand: () => Expression): Expression {
-    return this.#leftAssociative(operators, () => {
+  #parseLogical(operators: RegExp, parseOperand: () => Expression): Expression {
+    return this.#parseLeftAssociative(operators, () => {
       if (this.#source.sees(/(?<=&&|\|\|)/y)) this.#source.skipNewlines();
-      return operand();
+      return parseOperand();
     });
   }
 
-  #membership(): Expression {
-    const left = this.#leftAssociative(/!?~/y, () => this.#parseComparison());
+  #parseMembership(): Expression {
+    const left = this.#parseLeftAssociative(/!?~/y, () => this.#parseComparison());
     if (left.kind === 'binary' && left.operator.endsWith('~') && left.right.kind === 'constant') {
       // Reports an unsupported expression before the program runs.
       compileRegex(String(left.right.value));
@@ -85,13 +85,13 @@ export class ExpressionParser {
 
   #parseComparison(): Expression {
     const left = this.#parseConcatenation();
-    const operator = this.#source.token(this.#isPrinting ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
+    const operator = this.#source.token(this.#isInPrintArguments ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
     return operator === undefined ? left : { kind: 'binary', operator, left, right: this.#parseConcatenation() };
   }
 
   #parseConcatenation(): Expression {
-    const product = () => this.#leftAssociative(/[*/%](?![=*])/y, () => this.#unary());
-    const sum = () => this.#leftAssociative(/\+(?![=+])|-(?![=-])/y, product);
+    const product = () => this.#parseLeftAssociative(/[*/%](?![=*])/y, () => this.#unary());
+    const sum = () => this.#parseLeftAssociative(/\+(?![=+])|-(?![=-])/y, product);
     let left = sum();
     while (this.#source.acceptToken(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
       const right = sum();
@@ -101,12 +101,12 @@ export class ExpressionParser {
     return left;
   }
 
-  #leftAssociative(operators: RegExp, operand: () => Expression): Expression {
-    let left = operand();
+  #parseLeftAssociative(operators: RegExp, parseOperand: () => Expression): Expression {
+    let left = parseOperand();
     for (;;) {
       const operator = this.#source.token(operators);
       if (operator === undefined) return left;
-      left = { kind: 'binary', operator, left, right: operand() };
+      left = { kind: 'binary', operator, left, right: parseOperand() };
     }
   }
 
@@ -114,14 +114,14 @@ export class ExpressionParser {
     const source = this.#source;
     const operator = source.token(/!|\+(?!\+)|-(?!-)/y);
     if (operator !== undefined) {
-      const operand = source.nested(() => this.#unary());
+      const operand = source.parseNested(() => this.#unary());
       if (operand.kind === 'assignment') throw bareAssignmentError(`after a unary ${operator}`);
       return { kind: 'unary', operator, operand };
     }
     const left = this.#update();
     if (source.acceptToken(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
     if (!source.acceptToken(/\^/y)) return left;
-    return { kind: 'binary', operator: '^', left, right: source.nested(() => this.#unary()) };
+    return { kind: 'binary', operator: '^', left, right: source.parseNested(() => this.#unary()) };
   }
 
   /** An assignment binds to the target directly before it, so `a && b = 1` assigns to `b`. */
@@ -149,7 +149,7 @@ export class ExpressionParser {
 
   #primary(): Expression {
     const source = this.#source;
-    if (source.acceptToken(/\$/y)) return source.nested(() => this.#parseField());
+    if (source.acceptToken(/\$/y)) return source.parseNested(() => this.#parseField());
     if (source.acceptToken(/\(/y)) return { kind: 'group', items: this.parseListUntil(/\)/y) };
     if (source.sees(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
     const number = source.token(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
@@ -178,8 +178,8 @@ export class ExpressionParser {
     const source = this.#source;
     source.position += name.length;
     const args = source.acceptToken(/\( *\)/y) || !source.acceptToken(/\(/y) ? [] : this.parseListUntil(/\)/y);
-    const [least, argsMax] = argumentCounts[name];
-    if (args.length < least || args.length > argsMax) {
+    const [argsMin, argsMax] = argumentCounts[name];
+    if (args.length < argsMin || args.length > argsMax) {
       throw new ProgramError(`wrong number of arguments for ${name}`, 2);
     }
     if (name === 'split' && args[1]?.kind !== 'variable') {

@@ -3,7 +3,7 @@ import { ExpressionParser } from './parse-expression.js';
 import { Source } from './source.js';
 import { type AwkProgram, type Expression, type Rule, type Statement, wholeRecord } from './syntax.js';
 
-const lengthMax = 4_096;
+const programLengthMax = 4_096;
 const emptyStatement: Statement = { kind: 'block', statements: [] };
 const printRecord: Statement = { kind: 'print', args: [wholeRecord] };
 const endOfStatement = /(?=$|[;}\n])/y;
@@ -13,8 +13,8 @@ const endOfStatement = /(?=$|[;}\n])/y;
  * UnsupportedError for valid awk that this interpreter lacks.
  */
 export function parseAwk(text: string): AwkProgram {
-  if (text.length > lengthMax)
-    throw new ProgramError(`a program may have at most ${lengthMax} characters`, 2);
+  if (text.length > programLengthMax)
+    throw new ProgramError(`a program may have at most ${programLengthMax} characters`, 2);
   return new Parser(text).program();
 }
 
@@ -64,14 +64,14 @@ class Parser {
   /** Consumes the semicolon after a simple statement too. */
   #statement(): Statement {
     const source = this.#source;
-    return source.nested(() => {
+    return source.parseNested(() => {
       source.skipNewlines();
       if (source.acceptToken(/;/y)) return emptyStatement;
       if (source.acceptToken(/(?=\{)/y)) return this.#parseBlock();
-      if (source.acceptToken(/if\b/y)) return this.#if();
+      if (source.acceptToken(/if\b/y)) return this.#parseIf();
       if (source.acceptToken(/for\b/y)) return this.#parseFor();
       if (source.acceptToken(/while\b/y)) {
-        return { kind: 'while', condition: this.#parseCondition(), body: this.#loopBody(), step: emptyStatement };
+        return { kind: 'while', condition: this.#parseCondition(), body: this.#parseLoopBody(), step: emptyStatement };
       }
       const statement = this.#simpleStatement();
       source.expect(/;|(?=[}\n])/y);
@@ -123,7 +123,7 @@ class Parser {
     return condition;
   }
 
-  #if(): Statement {
+  #parseIf(): Statement {
     const source = this.#source;
     const condition = this.#parseCondition();
     const body = this.#statement();
@@ -144,7 +144,7 @@ class Parser {
       source.expect(/in/y);
       const array = source.readName();
       source.expect(/\)/y);
-      return { kind: 'forIn', variable, array, body: this.#loopBody() };
+      return { kind: 'forIn', variable, array, body: this.#parseLoopBody() };
     }
     const parseClause = (terminator: RegExp): Expression => {
       if (source.acceptToken(terminator)) return { kind: 'constant', value: 1 };
@@ -155,10 +155,10 @@ class Parser {
     const initializer: Statement = { kind: 'expression', expression: parseClause(/;/y) };
     const condition = parseClause(/;/y);
     const step: Statement = { kind: 'expression', expression: parseClause(/\)/y) };
-    return { kind: 'block', statements: [initializer, { kind: 'while', condition, body: this.#loopBody(), step }] };
+    return { kind: 'block', statements: [initializer, { kind: 'while', condition, body: this.#parseLoopBody(), step }] };
   }
 
-  #loopBody(): Statement {
+  #parseLoopBody(): Statement {
     this.#loopDepth += 1;
     const body = this.#statement();
     this.#loopDepth -= 1;

@@ -51,7 +51,7 @@ export class Source extends Scanner {
     throw this.unexpected();
   }
 
-  nested<T>(parse: () => T): T {
+  parseNested<T>(parse: () => T): T {
     this.#depth += 1;
     if (this.#depth > depthMax) throw new ProgramError(`a program may be nested at most ${depthMax} deep`, 2);
     const parsed = parse();

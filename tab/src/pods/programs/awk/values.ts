@@ -16,7 +16,7 @@ export type Value = string | number | NumericString | undefined;
 const numberPrefix = /^[ \t\n]*[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?/i;
 
 /** Returns the value of a field, of an element from split(), or of `-v`. */
-export function inputValue(text: string): Value {
+export function parseInputValue(text: string): Value {
   const prefix = numberPrefix.exec(text)?.[0];
   const isNumeric = prefix !== undefined && /^[ \t]*$/.test(text.slice(prefix.length));
   // Text such as the hash 12e4567 would parse as Infinity, so it stays a string.

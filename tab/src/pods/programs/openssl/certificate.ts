@@ -39,9 +39,9 @@ interface CertificateFields {
   readonly validity: readonly [Date, Date];
 }
 
-export function keyPem({ fields }: RsaKey): string {
-  const privateKey = encodeDer('octets', sequence(...fields.map(integer)));
-  return pem('PRIVATE KEY', sequence(integer(0n), encodeAlgorithm(oids.rsa), privateKey));
+export function encodeKeyPem({ fields }: RsaKey): string {
+  const privateKey = encodeDer('octets', sequence(...fields.map(derInteger)));
+  return pem('PRIVATE KEY', sequence(derInteger(0n), encodeAlgorithm(oids.rsa), privateKey));
 }
 
 export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {
@@ -49,13 +49,13 @@ export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: 
   const hostNames = hosts.map((host) => encodeDer('dnsName', hexOf(host))).join('');
   const altNamesExtension = hostNames && encodeExtension(oids.alternativeNames, hostNames);
   const content = sequence(
-    encodeDer('version', integer(2n)),
-    integer(BigInt.asUintN(64, key.modulus)),
+    encodeDer('version', derInteger(2n)),
+    derInteger(BigInt.asUintN(64, key.modulus)),
     encodeAlgorithm(oids.rsaWithSha256),
     name,
     sequence(...validity.map(encodeTime)),
     name,
-    sequence(encodeAlgorithm(oids.rsa), derBitString(sequence(integer(key.modulus), integer(publicExponent)))),
+    sequence(encodeAlgorithm(oids.rsa), derBitString(sequence(derInteger(key.modulus), derInteger(publicExponent)))),
     encodeDer('extensions', sequence(encodeExtension(oids.basicConstraints, trueValue), altNamesExtension)),
   );
   const digest = createHash('sha256').update(Buffer.from(content, 'hex')).digest('hex');
@@ -95,7 +95,7 @@ function pem(type: string, value: string): string {
 
 const hexOf = (text: string) => Buffer.from(text).toString('hex');
 const sequence = (...values: string[]) => encodeDer('sequence', values.join(''));
-const integer = (value: bigint) => encodeDer('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
+const derInteger = (value: bigint) => encodeDer('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
 const derBitString = (value: string) => encodeDer('bits', `00${value}`);
 const encodeAlgorithm = (oid: string) => sequence(encodeDer('oid', oid), nullValue);
 const encodeExtension = (oid: string, items: string) => sequence(encodeDer('oid', oid), encodeDer('octets', sequence(items)));

@@ -32,7 +32,7 @@ export class Editor {
   #lineNumber = 0;
   #lastPattern: Pattern | undefined;
   /** The last output lacked its newline, which is added if more output follows. */
-  #owesNewline = false;
+  #hasPendingNewline = false;
 
   constructor(options: EditorOptions) {
     this.#options = options;
@@ -206,11 +206,11 @@ export class Editor {
   #print({ text, hasNewline }: Line): void {
     this.#finishLine();
     this.#options.write(hasNewline ? `${text}\n` : text);
-    this.#owesNewline = !hasNewline;
+    this.#hasPendingNewline = !hasNewline;
   }
 
   #finishLine(): void {
-    if (this.#owesNewline) this.#options.write('\n');
-    this.#owesNewline = false;
+    if (this.#hasPendingNewline) this.#options.write('\n');
+    this.#hasPendingNewline = false;
   }
 }

@@ -1,7 +1,7 @@
 import type { Task } from '../../system/contract.js';
 import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { inputOf, pathOf } from '../../system/task.js';
+import { readInputs, pathOf } from '../../system/task.js';
 import { Editor, type Line } from './editor.js';
 import { parseSed } from './parse.js';
 
@@ -50,7 +50,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
 async function* readLines(task: Task, fileNames: readonly string[]): AsyncGenerator<Line> {
   for (const name of fileNames) {
     let partialLine = '';
-    for await (const piece of inputOf(task, [name])) {
+    for await (const piece of readInputs(task, [name])) {
       const texts = checkLength(partialLine + piece).split('\n');
       partialLine = texts.pop() ?? '';
       for (const text of texts) yield { text, hasNewline: true };

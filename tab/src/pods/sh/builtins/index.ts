@@ -4,7 +4,7 @@ import { Options } from '../../system/options.js';
 import { pathOf, printLines, findProgram, readFile, runProgram } from '../../system/task.js';
 import { setDefinition, Jump, type ShellState } from '../state.js';
 import type { Builtin } from './contract.js';
-import { jobControl } from './job-control.js';
+import { jobBuiltins } from './job-control.js';
 import { read } from './read.js';
 import { variableBuiltins } from './variables.js';
 
@@ -63,21 +63,21 @@ const unalias: Builtin = (_task, args, { state }) => {
 };
 
 /** Returns what `type` and `command -v` print about a name. */
-function describeCommand(task: Task, state: ShellState, name: string): { long: string; short: string } | undefined {
+function describeCommand(task: Task, state: ShellState, name: string): { typeOutput: string; short: string } | undefined {
   const aliasText = state.aliases.get(name);
-  if (aliasText !== undefined) return { long: `an alias for ${aliasText}`, short: `alias ${name}='${aliasText}'` };
-  if (state.functions.has(name)) return { long: 'a shell function', short: name };
-  if (builtins.has(name) || builtinPrograms.includes(name)) return { long: 'a shell builtin', short: name };
+  if (aliasText !== undefined) return { typeOutput: `an alias for ${aliasText}`, short: `alias ${name}='${aliasText}'` };
+  if (state.functions.has(name)) return { typeOutput: 'a shell function', short: name };
+  if (builtins.has(name) || builtinPrograms.includes(name)) return { typeOutput: 'a shell builtin', short: name };
   if (findProgram(task, name) === undefined) return undefined;
   const path = name.includes('/') ? name : `/bin/${name}`;
-  return { long: path, short: path };
+  return { typeOutput: path, short: path };
 }
 
 const type: Builtin = (task, args, { state }) => {
   for (const name of new Options(args, '').positionals) {
     const description = describeCommand(task, state, name);
     if (description === undefined) throw new ProgramError(`${name}: not found`);
-    task.stdout(`${name} is ${description.long}\n`);
+    task.stdout(`${name} is ${description.typeOutput}\n`);
   }
   return 0;
 };
@@ -113,13 +113,13 @@ const cd: Builtin = (task, args) => {
 function createExitBuiltin(kind: 'exit' | 'return'): Builtin {
   return (_task, args, { state }) => {
     if (kind === 'return' && !state.canReturn) throw new UnsupportedError('return outside of a function');
-    const code = args.length === 0 ? String(state.lastCode) : args.join(' ');
+    const code = args.length === 0 ? String(state.lastExitCode) : args.join(' ');
     if (!/^[-+]?\d{1,9}$/.test(code)) throw new UnsupportedError(`${kind} ${code}`);
     throw new Jump(kind, Number(code) & 0xff);
   };
 }
 
-function loopControlBuiltin(kind: 'break' | 'continue'): Builtin {
+function createLoopBuiltin(kind: 'break' | 'continue'): Builtin {
   return (_task, args, { state }) => {
     if (state.loopDepth === 0) throw new UnsupportedError(`${kind} outside of a loop`);
     const count = args.length === 0 ? '1' : args.join(' ');
@@ -130,7 +130,7 @@ function loopControlBuiltin(kind: 'break' | 'continue'): Builtin {
 
 export const builtins: ReadonlyMap<string, Builtin> = new Map(
   Object.entries<Builtin>({
-    ...jobControl,
+    ...jobBuiltins,
     ...variableBuiltins,
     ':': () => 0,
     '.': source,
@@ -145,7 +145,7 @@ export const builtins: ReadonlyMap<string, Builtin> = new Map(
     cd,
     exit: createExitBuiltin('exit'),
     return: createExitBuiltin('return'),
-    break: loopControlBuiltin('break'),
-    continue: loopControlBuiltin('continue'),
+    break: createLoopBuiltin('break'),
+    continue: createLoopBuiltin('continue'),
   }),
 );

@@ -46,10 +46,10 @@ const pkill: Builtin = async (task, args, { state }) => {
   if (name === undefined) throw new ProgramError('pkill: specify a program name', 2);
   const [mainProcess] = task.system.tasks;
   if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
-  const matching = state.jobs.runningJobs.filter(({ commandLine }) => commandLine.includes(name));
-  for (const { killer } of matching) killer.abort();
-  await Promise.all(matching.map(({ exited }) => exited));
-  return matching.length > 0 ? 0 : 1;
+  const matchingJobs = state.jobs.runningJobs.filter(({ commandLine }) => commandLine.includes(name));
+  for (const { killer } of matchingJobs) killer.abort();
+  await Promise.all(matchingJobs.map(({ exited }) => exited));
+  return matchingJobs.length > 0 ? 0 : 1;
 };
 
 /**
@@ -67,4 +67,4 @@ const trap: Builtin = (task, [script = '', ...signals], shell) => {
   return 0;
 };
 
-export const jobControl: Readonly<Record<string, Builtin>> = { jobs, wait, fg, kill, pkill, trap };
+export const jobBuiltins: Readonly<Record<string, Builtin>> = { jobs, wait, fg, kill, pkill, trap };

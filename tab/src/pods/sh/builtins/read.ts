@@ -10,8 +10,8 @@ import type { Builtin } from './contract.js';
 export const read: Builtin = async (task, args) => {
   const options = new Options(args, 'r p=', { endAtWord: true });
   const variableNames = options.positionals;
-  const invalid = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
-  if (invalid !== undefined) throw new ProgramError(`read: '${invalid}' is not a valid variable name`);
+  const invalidName = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
+  if (invalidName !== undefined) throw new ProgramError(`read: '${invalidName}' is not a valid variable name`);
   if (options.has('p')) task.stderr(options.text('p') ?? '');
   const { pieces, isComplete } = await unlessKilled(task.signal, readLine(task, options.has('r')));
   if (variableNames.length === 0) setDefinition(task.env, 'REPLY', joinPieces(pieces));

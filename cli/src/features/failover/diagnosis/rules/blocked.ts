@@ -6,14 +6,14 @@ import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { addReplica, specChange, hostnameKey, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../settings.js';
-import { stateAt, eventsOf, isHit, isInUse, nameOf, outagesOf, periodsWhere, podsOf } from '../timeline.js';
+import { stateAt, eventsOf, isTargeted, isInUse, nameOf, findOutages, periodsWhere, podsOf } from '../timeline.js';
 
 const pendingMsMin = 10_000;
 
 export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
   const fault = row.result.faults.at(-1);
   if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return [];
-  const pod = podsOf(row, workload).find((item) => isHit(fault, item) && !item.changes.at(-1)?.isTerminating);
+  const pod = podsOf(row, workload).find((item) => isTargeted(fault, item) && !item.changes.at(-1)?.isTerminating);
   const budgets = budgetsOf(row, workload);
   if (pod === undefined || workload.kind === 'DaemonSet') return [];
   const baseFinding = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
@@ -55,8 +55,8 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
   const maxUnavailable = workload.strategy?.rollingUpdate?.maxUnavailable ?? 1;
   if (fault === undefined || row.result.name !== 'rolling-restart' || !violates(row.result, 'completes'))
     return [];
-  if (resolveIntOrPercent(maxUnavailable, workload) >= 1 || !pods.some((pod) => isHit(fault, pod))) return [];
-  const [obstacle] = [
+  if (resolveIntOrPercent(maxUnavailable, workload) >= 1 || !pods.some((pod) => isTargeted(fault, pod))) return [];
+  const [blockingMessage] = [
     ...pods.flatMap(({ changes }) => stateAt(changes, fault.toMs)?.unschedulable ?? []),
     ...[
       ...row.events.filter(
@@ -66,14 +66,14 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
       ...pods.flatMap((pod) => eventsOf(row, pod, /Multi-Attach/)),
     ].map(({ message }) => message),
   ];
-  if (obstacle === undefined) return [];
+  if (blockingMessage === undefined) return [];
   const alternative = hasPersistentVolume(workload) ? 'use a StatefulSet' : 'make room for one more pod';
   return [
     {
       id: 'no-room-to-surge',
       certainty: 'observed',
       workload,
-      evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${withoutPreemption(obstacle)}"`,
+      evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${withoutPreemption(blockingMessage)}"`,
       advice: `Set maxSurge: 0 and maxUnavailable: 1, or ${alternative}.`,
       changes: [specChange(workload, { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } })],
     },
@@ -85,25 +85,25 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
   const mayBlockDrain =
     isDrainBlocked &&
     podsOf(row, workload).some(
-      (pod) => isHit(row.result.faults.at(-1), pod) && !pod.changes.at(-1)?.isTerminating,
+      (pod) => isTargeted(row.result.faults.at(-1), pod) && !pod.changes.at(-1)?.isTerminating,
     );
-  const hasOutage = outagesOf(row, workload).some((outage) => symptomsIn(row, outage).length > 0);
+  const hasOutage = findOutages(row, workload).some((outage) => symptomsIn(row, outage).length > 0);
   if (!mayBlockDrain && !hasOutage) return [];
   return podsOf(row, workload).flatMap((pod) =>
     periodsWhere(row, [pod], (timeMs) => stateAt(pod.changes, timeMs)?.unschedulable !== undefined)
       .filter(({ fromMs, toMs }) => toMs - fromMs >= pendingMsMin)
       .map(({ fromMs }): Finding => {
         const message = withoutPreemption(stateAt(pod.changes, fromMs)?.unschedulable ?? '');
-        const isVolume = /volume/i.test(message);
+        const isVolumeProblem = /volume/i.test(message);
         const isPinned =
-          !isVolume &&
+          !isVolumeProblem &&
           (/pod affinity/.test(message) || workload.spec.nodeSelector?.[hostnameKey] !== undefined);
         return {
           id: 'cannot-reschedule',
           certainty: mayBlockDrain || isInUse(row, workload) ? 'observed' : 'likely',
           workload,
           evidence: `${nameOf(pod)} stayed Pending: "${message}"`,
-          advice: isVolume
+          advice: isVolumeProblem
             ? 'Use a StorageClass whose volumes can move between nodes.'
             : 'Relax the placement rules or the resource requests, or add a node that meets them.',
           changes: isPinned ? spreadReplicas(workload, hostnameKey) : [],

@@ -9,9 +9,9 @@ import { statefulReason } from '../settings.js';
 import {
   stateAt,
   isAvailable,
-  isHit,
+  isTargeted,
   isUnresponsive,
-  loggedError,
+  quoteLoggedError,
   periodsWhere,
   podsOf,
   servicesOf,
@@ -45,7 +45,7 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
       toMs: explainedSymptoms.at(-1)?.toMs ?? 0,
     };
     const fault = faultAt(row, period.fromMs);
-    const isAffected = pods.some((pod) => (fault?.pods ? isHit(fault, pod) : pod.changes.length > 1));
+    const isAffected = pods.some((pod) => (fault?.pods ? isTargeted(fault, pod) : pod.changes.length > 1));
     if (
       !isAffected ||
       period.toMs - period.fromMs < persistentMsMin ||
@@ -56,7 +56,7 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
     const baseFinding = { certainty: 'likely', workload, explainedSymptoms } as const;
     const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
     const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
-    const logged = [...callers, ...pods].map((pod) => loggedError(pod, period)).find(Boolean) ?? '';
+    const logExcerpt = [...callers, ...pods].map((pod) => quoteLoggedError(pod, period)).find(Boolean) ?? '';
     const availableCount = pods.filter((pod) =>
       isAvailable(row, pod, (period.fromMs + period.toMs) / 2),
     ).length;
@@ -64,10 +64,10 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
       const quorum =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
-      return [{ ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorum}${logged}`, advice }];
+      return [{ ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorum}${logExcerpt}`, advice }];
     }
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
-    return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${logged}`, advice }];
+    return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${logExcerpt}`, advice }];
   });
 }
 
@@ -78,7 +78,7 @@ export function detectApiDependency(row: Row): Finding[] {
       id: 'needs-api',
       certainty: 'likely',
       explainedSymptoms: symptomsIn(row, { ...fault, toMs: row.result.toMs }),
-      evidence: `Operations failed while only the apiservers were stopped.${row.pods.map((pod) => loggedError(pod, fault)).find(Boolean) ?? ''}`,
+      evidence: `Operations failed while only the apiservers were stopped.${row.pods.map((pod) => quoteLoggedError(pod, fault)).find(Boolean) ?? ''}`,
       advice: 'Keep serving from cached data while the API is unavailable.',
     }));
 }

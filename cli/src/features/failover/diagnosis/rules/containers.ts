@@ -12,10 +12,10 @@ import {
   stateAt,
   canServe,
   eventsOf,
-  isHit,
-  loggedError,
+  isTargeted,
+  quoteLoggedError,
   nameOf,
-  outagesOf,
+  findOutages,
   podsOf,
   propagationMs,
 } from '../timeline.js';
@@ -63,26 +63,26 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
     const [firstExit, lastExitEvent] = [exits[0], exits.at(-1)];
     if (firstExit === undefined || lastExitEvent === undefined) return [];
     const isDown = !pod.changes.at(-1)?.isReady && pod.removedMs === undefined;
-    const isDecisive = isDown || row.result.failures.some((text) => text.includes(nameOf(pod)));
+    const hasFailedTest = isDown || row.result.failures.some((text) => text.includes(nameOf(pod)));
     const fault = faultAt(row, firstExit.timeMs);
     const isOom = lastExitEvent.reason === 'OOMKilled';
-    const advice = isHit(fault, pod)
+    const advice = isTargeted(fault, pod)
       ? 'Make the program start after an unclean shutdown, for example by discarding stale lock files.'
       : 'Fix the error in its log. If a dependency is unavailable, retry instead of exiting.';
     const readyMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs)?.timeMs;
     const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyMs ?? lastExitEvent.timeMs) + propagationMs };
     // While another workload is down, that outage is the better explanation of the client's errors.
     const isOnlyOutage = row.workloads.every(
-      (other) => other === workload || outagesOf(row, other).length === 0,
+      (other) => other === workload || findOutages(row, other).length === 0,
     );
-    const symptoms = isDecisive ? symptomsSince(row, firstExit.timeMs) : symptomsIn(row, period);
+    const symptoms = hasFailedTest ? symptomsSince(row, firstExit.timeMs) : symptomsIn(row, period);
     return [
       {
         id: isOom ? 'out-of-memory' : 'crash-loop',
-        certainty: isDecisive || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
+        certainty: hasFailedTest || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
         workload,
-        explainedSymptoms: isOnlyOutage || isHit(fault, pod) ? symptoms : undefined,
-        evidence: `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).${loggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
+        explainedSymptoms: isOnlyOutage || isTargeted(fault, pod) ? symptoms : undefined,
+        evidence: `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).${quoteLoggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
         advice: isOom ? 'Raise its memory limit, or reduce its memory use.' : advice,
       },
     ];
@@ -105,7 +105,7 @@ function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeK
   const event = eventsOf(row, pod, probeKill).find(({ timeMs }) => timeMs > row.startMs);
   const killedContainer = spec.containers.find(({ name }) => event?.message.startsWith(`Container ${name} `));
   if (event !== undefined && killedContainer !== undefined) return { pod, container: killedContainer, event };
-  if (row.result.faults.some((fault) => isHit(fault, pod))) return undefined;
+  if (row.result.faults.some((fault) => isTargeted(fault, pod))) return undefined;
   for (const container of spec.containers.filter(({ livenessProbe: probe }) => probe && !probe.tcpSocket)) {
     const initialStatus = stateAt(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);
     const restart = pod.changes.find(({ containers }) =>
@@ -122,7 +122,7 @@ function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeK
   return undefined;
 }
 
-export function killingProbe(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectProbeKill(row: Row, workload: WorkloadRecord): Finding[] {
   return podsOf(row, workload).flatMap((pod): Finding[] => {
     const kill = probeKillOf(row, workload, pod);
     if (kill === undefined) return [];
@@ -133,15 +133,15 @@ export function killingProbe(row: Row, workload: WorkloadRecord): Finding[] {
       ({ timeMs, isReady }) => isReady && timeMs >= startedMs && timeMs < event.timeMs,
     );
     const fault = faultAt(row, event.timeMs);
-    if (fault?.kind === 'api') return killedWithoutApi(row, workload, kill);
+    if (fault?.kind === 'api') return reportApiOutageKill(row, workload, kill);
     if (startedMs > (fault?.fromMs ?? 0) && !(wasReady && container.readinessProbe))
-      return [killedAtStartup(row, workload, kill, startedMs)];
-    const isBystander = fault?.pods !== undefined && !isHit(fault, pod);
-    return isBystander ? killedBystander(row, workload, kill) : [];
+      return [reportStartupKill(row, workload, kill, startedMs)];
+    const isBystander = fault?.pods !== undefined && !isTargeted(fault, pod);
+    return isBystander ? reportBystanderKill(row, workload, kill) : [];
   });
 }
 
-function killedAtStartup(
+function reportStartupKill(
   row: Row,
   workload: WorkloadRecord,
   { pod, container, event }: ProbeKill,
@@ -166,15 +166,15 @@ function killedAtStartup(
  * Reports a probe kill during an API outage. It uses the fault's start time, because Events and statuses are
  * delayed until the outage ends.
  */
-function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: ProbeKill): Finding[] {
-  return killedBystander(row, workload, kill).map((finding) => ({
+function reportApiOutageKill(row: Row, workload: WorkloadRecord, kill: ProbeKill): Finding[] {
+  return reportBystanderKill(row, workload, kill).map((finding) => ({
     ...finding,
     explainedSymptoms: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
     evidence: `While only the apiservers were stopped, ${nameOf(kill.pod)} was restarted. Its liveness probe is ${describeProbe(kill.container.livenessProbe)}.`,
   }));
 }
 
-function killedBystander(
+function reportBystanderKill(
   row: Row,
   workload: WorkloadRecord,
   { pod, container, event }: ProbeKill,
@@ -184,16 +184,16 @@ function killedBystander(
   // A TCP handshake cannot depend on another service.
   if (fault === undefined || livenessProbe?.tcpSocket) return [];
   const port = livenessProbe?.httpGet?.port ?? serverOf(row, workload).port;
-  const isRejected = eventsOf(row, pod, /Liveness probe failed.*statuscode/).length > 0;
+  const hasErrorStatus = eventsOf(row, pod, /Liveness probe failed.*statuscode/).length > 0;
   const bystanders = podsOf(row, workload).filter(
-    (item) => !isHit(fault, item) && canServe(row, item, fault.fromMs),
+    (item) => !isTargeted(fault, item) && canServe(row, item, fault.fromMs),
   );
-  const killed = bystanders.filter((item) => probeKillOf(row, workload, item));
-  const isConfirmed = !killed.some((item) => probeKillOf(row, workload, item)?.isInferred);
-  if (!isRejected && row.overload !== undefined && killed.length < bystanders.length) return [];
+  const killedPods = bystanders.filter((item) => probeKillOf(row, workload, item));
+  const isConfirmed = !killedPods.some((item) => probeKillOf(row, workload, item)?.isInferred);
+  if (!hasErrorStatus && row.overload !== undefined && killedPods.length < bystanders.length) return [];
   const firstKillAtMs = Math.min(
     event.timeMs,
-    ...killed.flatMap((item) => eventsOf(row, item, probeKill)[0]?.timeMs ?? []),
+    ...killedPods.flatMap((item) => eventsOf(row, item, probeKill)[0]?.timeMs ?? []),
   );
   const wasServing = (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
   const probe = replaceHandler(livenessProbe, { tcpSocket: { port } });
@@ -201,7 +201,7 @@ function killedBystander(
     {
       id: 'liveness-checks-dependency',
       // If a peer failed, the probe may also have failed under the additional load.
-      certainty: isConfirmed && isRejected && killed.length >= workload.replicas ? 'observed' : 'likely',
+      certainty: isConfirmed && hasErrorStatus && killedPods.length >= workload.replicas ? 'observed' : 'likely',
       workload,
       explainedSymptoms: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
       evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
@@ -228,16 +228,16 @@ export function stuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
       period.toMs - period.fromMs < stuckMsMin
     )
       return [];
-    const isClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
-    if (!isClosed && lastChange?.isReady) return [];
+    const isPortClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
+    if (!isPortClosed && lastChange?.isReady) return [];
     const probe = container.readinessProbe ? undefined : addReadinessProbe(row, workload);
     return [
       {
         id: 'stuck-after-restart',
-        certainty: isClosed ? 'observed' : 'likely',
+        certainty: isPortClosed ? 'observed' : 'likely',
         workload,
         explainedSymptoms: lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
-        evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isClosed ? `did not listen on port ${port}` : 'was not ready'}.${loggedError(pod, period)}`,
+        evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isPortClosed ? `did not listen on port ${port}` : 'was not ready'}.${quoteLoggedError(pod, period)}`,
         advice: `Check in its log what the program waits for. ${probe?.advice ?? ''}`.trim(),
         changes: probe?.changes,
       },

@@ -7,7 +7,7 @@ import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
 import { hasPersistentVolume, statefulReason } from '../settings.js';
-import { isHit, podsOf, propagationMs } from '../timeline.js';
+import { isTargeted, podsOf, propagationMs } from '../timeline.js';
 
 /** Replication and flushing normally lag by less than this. */
 const lagMsMax = 10_000;
@@ -24,39 +24,39 @@ function writesOf({ log }: Row): Write[] {
   });
 }
 
-export function lostWrites(row: Row): Finding[] {
+export function detectLostWrites(row: Row): Finding[] {
   const { figures, limits, faults } = row.result;
   const writes = writesOf(row);
-  const lost = writes.filter(({ isLost }) => isLost);
+  const missingWrites = writes.filter(({ isLost }) => isLost);
   // Also gives up if this count differs from the report's, which happens when values in the saved log were
   // redacted.
-  if (lost.length <= (limits.lostWrites ?? 0) || lost.length !== figures?.lostWrites) return [];
+  if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== figures?.lostWrites) return [];
   const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + propagationMs >= timeMs) ?? faults.at(-1);
-  const lastLostWrite = lost.at(-1);
+  const lastLostWrite = missingWrites.at(-1);
   const fault = lastLostWrite && faultAfter(lastLostWrite);
   if (fault === undefined) return [];
   const writesBeforeFault = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
-  const isTotal = writesBeforeFault.every(({ isLost }) => isLost);
-  const agesMs = lost
-    .map((write) => ((isTotal ? fault : faultAfter(write))?.fromMs ?? 0) - write.timeMs)
+  const isTotalLoss = writesBeforeFault.every(({ isLost }) => isLost);
+  const agesMs = missingWrites
+    .map((write) => ((isTotalLoss ? fault : faultAfter(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);
-  const [oldestMs = 0, newestMs = 0] = [agesMs[0], agesMs.at(-1)];
+  const [oldestAgeMs = 0, newestAgeMs = 0] = [agesMs[0], agesMs.at(-1)];
   const stores = row.workloads.filter(
-    (item) => statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isHit(fault, pod)),
+    (item) => statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isTargeted(fault, pod)),
   );
   const workload = stores.length === 1 ? stores[0] : undefined;
   const formatOffset = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
-  const timingText = `The lost writes were acknowledged between ${formatOffset(oldestMs)} and ${formatOffset(newestMs)} the start of ${isTotal || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
+  const timingText = `The lost writes were acknowledged between ${formatOffset(oldestAgeMs)} and ${formatOffset(newestAgeMs)} the start of ${isTotalLoss || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
   const baseFinding = {
     certainty: 'likely',
     workload,
-    symptom: `${lost.length} of ${writes.length} acknowledged writes were lost.`,
-    evidence: `${timingText} ${isTotal ? 'No write from before it' : 'Other writes from before it'} survived.`,
+    symptom: `${missingWrites.length} of ${writes.length} acknowledged writes were lost.`,
+    evidence: `${timingText} ${isTotalLoss ? 'No write from before it' : 'Other writes from before it'} survived.`,
   } as const;
-  if (isTotal || oldestMs > lagMsMax)
-    return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotal) }];
-  if (fault.healedMs !== undefined && newestMs < -propagationMs && workload?.replicas !== 1)
+  if (isTotalLoss || oldestAgeMs > lagMsMax)
+    return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotalLoss) }];
+  if (fault.healedMs !== undefined && newestAgeMs < -propagationMs && workload?.replicas !== 1)
     return [
       { ...baseFinding, id: 'split-brain', advice: 'Acknowledge a write only after a majority has stored it.' },
     ];
@@ -68,7 +68,7 @@ function explainLostData(
   evidence: string,
   workload: WorkloadRecord | undefined,
   fault: FaultPeriod,
-  isTotal: boolean,
+  isTotalLoss: boolean,
 ): Pick<Finding, 'id' | 'advice' | 'evidence' | 'certainty'> {
   const baseFinding = { certainty: 'likely', evidence } as const;
   const hitCount = fault.pods?.filter((key) => key.includes(`/${workload?.name}-`)).length ?? 1;
@@ -84,7 +84,7 @@ function explainLostData(
   const [mount] = workload.mounts;
   return {
     id: 'data-not-persistent',
-    certainty: isTotal ? 'observed' : 'likely',
+    certainty: isTotalLoss ? 'observed' : 'likely',
     evidence: `${evidence} ${workload.name} has no persistent volume${mount ? `; ${mount.path} is an ${mount.type} volume` : ''}.`,
     advice: 'Save each write on a PersistentVolumeClaim, for example with volumeClaimTemplates.',
   };

@@ -8,7 +8,7 @@ import {
   addReplica,
   specChange,
   hostnameKey,
-  knownRequest,
+  findKnownRequest,
   setReadinessProbe,
   spreadReplicas,
 } from '../remedies.js';
@@ -19,10 +19,10 @@ import {
   canServe,
   eventsOf,
   isAvailable,
-  isHit,
+  isTargeted,
   isInUse,
   nameOf,
-  outagesOf,
+  findOutages,
   periodsWhere,
   podsOf,
   propagationMs,
@@ -45,8 +45,8 @@ interface Outage extends Period {
 
 type Reason = Pick<Finding, 'id' | 'evidence' | 'advice' | 'changes'>;
 
-function outagesIn(row: Row, workload: WorkloadRecord): Outage[] {
-  return outagesOf(row, workload).flatMap((period) => {
+function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
+  return findOutages(row, workload).flatMap((period) => {
     const fault = faultAt(row, period.fromMs);
     if (fault === undefined) return [];
     const pods = podsOf(row, workload).filter((pod) => isAvailable(row, pod, fault.fromMs - 1));
@@ -65,32 +65,32 @@ function symptomsOf(row: Row, { fromMs, toMs }: Period): Attempt[] {
 export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[] {
   const probe = serverOf(row, workload).container.readinessProbe;
   if (probe === undefined || probe.tcpSocket || !isInUse(row, workload)) return [];
-  return outagesIn(row, workload).flatMap((outage): Finding[] => {
+  return describeOutages(row, workload).flatMap((outage): Finding[] => {
     const { fault, pods, fromMs } = outage;
-    const bystanders = pods.filter((pod) => !isHit(fault, pod));
+    const bystanders = pods.filter((pod) => !isTargeted(fault, pod));
     const probeFailures = bystanders.map((pod) =>
       eventsOf(row, pod, /Readiness probe failed/).find(({ timeMs }) => timeMs > fault.fromMs),
     );
     if ((fault.pods === undefined && fault.kind !== 'api') || probeFailures.length === 0) return [];
     // Uses container statuses to check that the pods kept running, because Events are rate-limited.
-    const isRunning = ({ changes }: PodRecord): boolean =>
+    const keptRunning = ({ changes }: PodRecord): boolean =>
       !stateAt(changes, fromMs)?.isTerminating &&
       JSON.stringify(stateAt(changes, fromMs)?.containers) ===
         JSON.stringify(stateAt(changes, fault.fromMs)?.containers);
-    if (!bystanders.every(isRunning) || probeFailures.some((event) => event?.message.includes('refused')))
+    if (!bystanders.every(keptRunning) || probeFailures.some((event) => event?.message.includes('refused')))
       return [];
     const periodBefore = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - marginMs };
     if ((successRate(row, periodBefore) ?? 0) < 0.95) return [];
-    const isRejected = probeFailures.every((event) => event?.message.includes('statuscode'));
+    const hasErrorStatus = probeFailures.every((event) => event?.message.includes('statuscode'));
     return [
       {
         id: 'readiness-checks-dependency',
-        certainty: isRejected && (probe.failureThreshold ?? 3) > 1 ? 'observed' : 'likely',
+        certainty: hasErrorStatus && (probe.failureThreshold ?? 3) > 1 ? 'observed' : 'likely',
         workload,
         explainedSymptoms: symptomsOf(row, outage),
         evidence: `${outage.summary} The readiness probe (${describeProbe(probe)}) failed in pods that the fault (${fault.text}) did not hit, while requests still succeeded.`,
         advice: 'Let the readiness probe check only what the pod needs to handle requests.',
-        changes: setReadinessProbe(row, workload, knownRequest(row, workload, 'probe')),
+        changes: setReadinessProbe(row, workload, findKnownRequest(row, workload, 'probe')),
       },
     ];
   });
@@ -98,14 +98,14 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
 
 /** Explains the outages during which nearly all operations failed. */
 export function totalOutage(row: Row, workload: WorkloadRecord): Finding[] {
-  return outagesIn(row, workload)
+  return describeOutages(row, workload)
     .filter((outage) => successRateDuring(row, outage) <= 0.2)
     .flatMap((outage) => explainOutage(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
 }
 
 /** Explains the other outages: some operations do not need the workload, or the outage was very short. */
 export function partialOutage(row: Row, workload: WorkloadRecord): Finding[] {
-  return outagesIn(row, workload)
+  return describeOutages(row, workload)
     .filter((outage) => (successRate(row, outage) ?? 0) < 0.95)
     .flatMap((outage) => explainOutage(row, outage, 'likely'));
 }
@@ -139,7 +139,7 @@ function reasonsOf(row: Row, outage: Outage): Reason[] {
   // Custom scenario steps do not record their target pods, so a terminating pod or a NotReady node also
   // counts.
   const isLost = (item: PodRecord): boolean =>
-    isHit(fault, item) ||
+    isTargeted(fault, item) ||
     item.changes.some(({ isTerminating }) => isTerminating) ||
     row.nodes.some(({ node, isReady }) => node === item.node && !isReady);
   if (pod === undefined || !pods.every(isLost)) return [];

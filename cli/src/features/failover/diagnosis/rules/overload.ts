@@ -15,7 +15,7 @@ function areMostlyTimeouts(symptoms: readonly Attempt[]): boolean {
   );
 }
 
-export function overloadedMachine(row: Row): Finding[] {
+export function detectOverload(row: Row): Finding[] {
   const { symptoms, result } = row;
   const overloadReport = row.overload ?? result.incidents.find(({ origin }) => origin === 'overload')?.title;
   // If the errors stop when a fault is healed, the fault caused them rather than overload.
@@ -43,7 +43,7 @@ export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => F
   return (row) =>
     rule(row).filter(
       ({ certainty, explainedSymptoms = [] }) =>
-        certainty === 'observed' || overloadedMachine({ ...row, symptoms: explainedSymptoms }).length === 0,
+        certainty === 'observed' || detectOverload({ ...row, symptoms: explainedSymptoms }).length === 0,
     );
 }
 

@@ -10,7 +10,7 @@ import {
   fixEarlyReadiness,
   specChange,
   containerChange,
-  knownRequest,
+  findKnownRequest,
   setReadinessProbe,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
@@ -21,7 +21,7 @@ import {
   isEndpoint,
   isInUse,
   isUnresponsive,
-  loggedError,
+  quoteLoggedError,
   nameOf,
   periodsWhere,
   podsOf,
@@ -78,12 +78,12 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Findin
       if (defect === undefined) return [];
       // The cause is certain only if some requests succeeded. Otherwise the other replicas also failed, and a
       // better probe would not be enough.
-      const isBalanced =
+      const doOthersServe =
         services.some(({ isHeadless }) => !isHeadless) && (successRate(row, period) ?? 0) > 0.1;
       return [
         {
           ...defect,
-          certainty: isBalanced ? 'observed' : 'likely',
+          certainty: doOthersServe ? 'observed' : 'likely',
           workload,
           explainedSymptoms: symptomsIn(row, { ...period, toMs: period.toMs + propagationMs }),
           evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(period.toMs - period.fromMs)} while it was frozen. ${defect.evidence}`,
@@ -113,7 +113,7 @@ function probeDefect(
       id: 'probe-misses-hang',
       evidence: `Its readiness probe (${describeProbe(probe)}) needs no response from the server.`,
       advice: 'Use a readiness probe that sends a request and waits for the response.',
-      changes: setReadinessProbe(row, workload, knownRequest(row, workload, 'probe')),
+      changes: setReadinessProbe(row, workload, findKnownRequest(row, workload, 'probe')),
     };
   if (detectionSeconds <= fastProbeSeconds) return undefined;
   const readinessProbe = {
@@ -139,23 +139,23 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
       const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyMs && listening.includes(port ?? 0),
       );
-      const isClosed = firstOpenSample && stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
+      const wasPortClosed = firstOpenSample && stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
-      const closedMs = isClosed ? firstOpenSample.timeMs - socketSampleMs - readyMs : 0;
+      const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleMs - readyMs : 0;
       const period = { fromMs: readyMs, toMs: errorBurst.at(-1)?.toMs ?? readyMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))
         return [];
-      const logged = loggedError(pod, period);
-      if (probe && !logged && (successRate(row, { fromMs: readyMs - 1_000, toMs: readyMs - 300 }) ?? 0) < 1)
+      const logExcerpt = quoteLoggedError(pod, period);
+      if (probe && !logExcerpt && (successRate(row, { fromMs: readyMs - 1_000, toMs: readyMs - 300 }) ?? 0) < 1)
         return [];
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
-      const isLate = closedMs > (probe ? socketSampleMs : 500);
-      const observation = isLate
+      const isPortLate = closedMs > (probe ? socketSampleMs : 500);
+      const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
-        : `The errors came in the ${humanDuration(period.toMs - readyMs)} after ${nameOf(pod)} became ready.${logged}`;
-      const certainty = isLate && isInUse(row, workload) ? 'observed' : 'likely';
+        : `The errors came in the ${humanDuration(period.toMs - readyMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
+      const certainty = isPortLate && isInUse(row, workload) ? 'observed' : 'likely';
       const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;

@@ -57,20 +57,20 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     const routed = row.symptoms.filter(
       ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + delayMs - marginMs,
     );
-    const interrupted = routed.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
+    const errorsAtExit = routed.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedAtMs || result === 'refused';
-    const lifetime = humanDuration(exitedAtMs - deletedAtMs);
+    const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
     const baseFinding = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
-    if (wasKilled && interrupted.length > 0) {
+    if (wasKilled && errorsAtExit.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
-      return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: interrupted, evidence };
+      return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: errorsAtExit, evidence };
     }
-    const isQuick = exitedAtMs - deletedAtMs <= propagationMs;
+    const isQuickExit = exitedAtMs - deletedAtMs <= propagationMs;
     if (
       delayMs < propagationMs &&
       routed.some(isRejected) &&
-      (isQuick || interrupted.length < routed.length)
+      (isQuickExit || errorsAtExit.length < routed.length)
     ) {
       const isRefused = container.readinessProbe && routed.some(({ result }) => result === 'refused');
       const hookText = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
@@ -79,10 +79,10 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
         id: 'no-shutdown-delay',
         certainty: exitedAtMs - deletedAtMs <= statusDelayMs || isRefused ? certainty : 'likely',
         explainedSymptoms: routed,
-        evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${lifetime}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}`,
+        evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${shutdownDuration}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}`,
       };
     }
-    const explainedSymptoms = interrupted.filter(
+    const explainedSymptoms = errorsAtExit.filter(
       ({ result, toMs }) => result === 'error' && toMs <= exitedAtMs + statusDelayMs,
     );
     return {
@@ -90,7 +90,7 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
       id: 'requests-dropped',
       certainty: explainedSymptoms.some(({ fromMs }) => fromMs < deletedAtMs) ? certainty : 'likely',
       explainedSymptoms,
-      evidence: `Requests in progress failed when ${nameOf(pod)} exited, ${lifetime} after its deletion.`,
+      evidence: `Requests in progress failed when ${nameOf(pod)} exited, ${shutdownDuration} after its deletion.`,
     };
   });
 }
@@ -118,7 +118,7 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
     });
 }
 
-export function lingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectLingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
   return shutdownsOf(row, workload)
     .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > propagationMs)
     .map(({ pod, deletedAtMs, exitedAtMs, wasKilled }) => ({

@@ -21,8 +21,8 @@ const partsByWord = new Map(
     etcd: 'etcd-raft',
   }),
 );
-const instances = /(?:node|apiserver|scheduler|controller-manager|etcd-raft|kube-proxy|dns)-\d+/;
-const partNamePattern = new RegExp(`\\b(${instances.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`);
+const instancePattern = /(?:node|apiserver|scheduler|controller-manager|etcd-raft|kube-proxy|dns)-\d+/;
+const partNamePattern = new RegExp(`\\b(${instancePattern.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`);
 
 /** Returns the part of the diagram that a word names, if that part is currently shown. */
 export function findDiagramPart(word: string, { show, highlight = [] }: Scene): string | undefined {

@@ -46,8 +46,8 @@ function followFaults(): void {
         chaosError.value = '';
         const updatedRecords = new Map(faultsById.value);
         updatedRecords.set(record.id, record);
-        const oldest = updatedRecords.keys().next();
-        if (updatedRecords.size > recordsMax && oldest.done !== true) updatedRecords.delete(oldest.value);
+        const oldestId = updatedRecords.keys().next();
+        if (updatedRecords.size > recordsMax && oldestId.done !== true) updatedRecords.delete(oldestId.value);
         faultsById.value = updatedRecords;
       },
       closed: (error) => {
@@ -73,7 +73,7 @@ function followVerdict(): void {
 }
 
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
-export async function inject(fault: FaultInput, description: string): Promise<string | undefined> {
+export async function injectFault(fault: FaultInput, description: string): Promise<string | undefined> {
   if (clockSpeed.value === 0) chaosMessage.value = 'The fault takes effect when you resume the cluster';
   return showingErrors(async () => {
     const { id } = await callComponent<{ id: string }>(chaosComponent, 'chaos.inject', {
@@ -102,12 +102,12 @@ export async function heal(id?: string): Promise<void> {
   });
 }
 
-export async function setVerdict(on: boolean): Promise<void> {
+export async function setVerdict(isEnabled: boolean): Promise<void> {
   await showingErrors(async () => {
-    const report = await callComponent<VerdictReport>(chaosComponent, on ? 'verdict.start' : 'verdict.stop');
+    const report = await callComponent<VerdictReport>(chaosComponent, isEnabled ? 'verdict.start' : 'verdict.stop');
     // Force the state to `off`: the response to verdict.stop still carries the last result, and may arrive
     // after the stream has reported `off`.
-    verdict.value = on ? report : { ...report, state: 'off' };
+    verdict.value = isEnabled ? report : { ...report, state: 'off' };
   });
 }
 

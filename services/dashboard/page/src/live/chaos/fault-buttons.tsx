@@ -3,7 +3,7 @@ import type { Fault, FaultRecord } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { ActiveFaults } from './active-faults.js';
-import { activeFaults, chaosError, chaosMessage, inject, subscribeToChaos } from './chaos.js';
+import { activeFaults, chaosError, chaosMessage, injectFault, subscribeToChaos } from './chaos.js';
 
 interface FaultButton {
   readonly title: string;
@@ -11,7 +11,7 @@ interface FaultButton {
   readonly fault: Fault;
 }
 
-export function nodeButtons(target: string): FaultButton[] {
+export function nodeFaultButtons(target: string): FaultButton[] {
   return [
     {
       title: 'Power off',
@@ -68,7 +68,7 @@ export function FaultButtons(props: {
   }, [props.name]);
   const injectButtonFault = async ({ title, fault }: FaultButton) => {
     isInjecting.value = true;
-    await inject(fault, `${title} ${props.name}`);
+    await injectFault(fault, `${title} ${props.name}`);
     isInjecting.value = false;
   };
   return (
@@ -104,7 +104,7 @@ export function ObjectFaults({ namespace, name }: { readonly namespace: string; 
     <section class="object-faults" aria-label="Faults">
       <FaultButtons
         name={name}
-        buttons={isNode ? nodeButtons(name) : podButtons(`pod/${namespace}/${name}`)}
+        buttons={isNode ? nodeFaultButtons(name) : podButtons(`pod/${namespace}/${name}`)}
         affectsTarget={targetsObject}
       />
     </section>

@@ -10,7 +10,7 @@ import {
 import { route } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
 import { components } from '../live.js';
-import { chaosError, inject } from './chaos.js';
+import { chaosError, injectFault } from './chaos.js';
 
 /**
  * The form for injecting faults. It remembers the input for each kind of fault. A URL such as
@@ -29,7 +29,7 @@ export function FaultForm() {
   if (choice === undefined) return null;
   const componentNames = components.value.map(({ name }) => name);
   const inputKey = (name: string) => `${choice.kind}.${name}`;
-  const getFieldValue = ({ name, initial }: FaultField) => typed.value[inputKey(name)] ?? withPresentNames(initial, componentNames);
+  const getFieldValue = ({ name, initialValue }: FaultField) => typed.value[inputKey(name)] ?? withPresentNames(initialValue, componentNames);
   const setFieldValue = (name: string, text: string) => {
     typed.value = { ...typed.value, [inputKey(name)]: text };
   };
@@ -39,7 +39,7 @@ export function FaultForm() {
   const submit = async (event: Event) => {
     event.preventDefault();
     isSubmitting.value = true;
-    await inject(buildFault(choice.kind, collectValues()), choice.submitText(collectValues()));
+    await injectFault(buildFault(choice.kind, collectValues()), choice.submitText(collectValues()));
     isSubmitting.value = false;
   };
   return (
@@ -48,7 +48,7 @@ export function FaultForm() {
         <h2>Break something</h2>
       </div>
       <form class="card-body fault-form" onSubmit={(event) => void submit(event)}>
-        <KindChoice selectedKind={choice.kind} onSelect={(chosen) => (kind.value = chosen)} />
+        <KindSelector selectedKind={choice.kind} onSelect={(chosen) => (kind.value = chosen)} />
         <p class="muted">{choice.description}</p>
         <div class="fault-fields" data-kind={choice.kind}>
           {visibleFields.map((field) => (
@@ -72,7 +72,7 @@ export function FaultForm() {
   );
 }
 
-function KindChoice(props: { readonly selectedKind: FaultKind; readonly onSelect: (kind: FaultKind) => void }) {
+function KindSelector(props: { readonly selectedKind: FaultKind; readonly onSelect: (kind: FaultKind) => void }) {
   return (
     <div class="fault-kinds">
       {faultGroups.map((group) => (
@@ -110,7 +110,7 @@ function Field(props: {
   const { field, value, onChange } = props;
   const { type, label, hint } = field;
   if (type === 'flag')
-    return <Checkbox label={label} isOn={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
+    return <Checkbox label={label} checked={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
   if (type === 'target' || type === 'link-end' || type === 'choice') {
     const componentNames = components.value.map(({ name }) => name);
     const { choices = [] } = field;

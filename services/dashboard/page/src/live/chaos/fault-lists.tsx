@@ -22,7 +22,7 @@ export function FaultLists() {
                 <div class="fault-text">
                   <strong>{record.text}</strong>
                   <div class="muted">
-                    {record.id} · since {clockText(record.injectedAtMs)} · by {origins[record.origin]}
+                    {record.id} · since {clockText(record.injectedAtMs)} · by {originLabels[record.origin]}
                     {record.error === undefined ? '' : ` · ${record.error}`}
                   </div>
                   {record.warnings?.map((warning) => (
@@ -45,7 +45,7 @@ export function FaultLists() {
   );
 }
 
-const origins: Readonly<Record<FaultRecord['origin'], string>> = {
+const originLabels: Readonly<Record<FaultRecord['origin'], string>> = {
   command: 'the command line',
   page: 'the dashboard',
   object: 'an API object',
@@ -84,7 +84,7 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
                     {record.healedAtMs === undefined
                       ? ''
                       : ` · lasted ${durationText(record.healedAtMs - record.injectedAtMs)}`}{' '}
-                    · by {origins[record.origin]}
+                    · by {originLabels[record.origin]}
                   </span>
                 </span>
                 <HitCountBadge record={record} />
@@ -125,16 +125,16 @@ function FaultDetails({ record }: { readonly record: FaultRecord }) {
   const { report, error } = record;
   if (report === undefined)
     return <p class="fault-details muted">{error ?? 'No report: the verdict was off during this fault.'}</p>;
-  const ms = (value: number | null) => (value === null ? '–' : durationText(value));
+  const formatDuration = (value: number | null) => (value === null ? '–' : durationText(value));
   const formatCount = (value: number | null) => (value === null ? '–' : String(value));
   const reportRows: readonly (readonly [string, string])[] = [
-    ['Without a leader', ms(report.leaderlessMs)],
+    ['Without a leader', formatDuration(report.leaderlessMs)],
     ['Lost writes', formatCount(report.lostWrites)],
     ['Ambiguous writes', formatCount(report.ambiguousWrites)],
-    ['Watch gap', ms(report.watchResumeGapMs)],
-    ['Rescheduled after', ms(report.rescheduleMs)],
+    ['Watch gap', formatDuration(report.watchResumeGapMs)],
+    ['Rescheduled after', formatDuration(report.rescheduleMs)],
     ['Failed requests', formatCount(report.failedRequests)],
-    ['Longest outage', ms(report.longestSilenceMs)],
+    ['Longest outage', formatDuration(report.longestSilenceMs)],
   ];
   return (
     <div class="fault-details">

@@ -18,10 +18,10 @@ export function VerdictPanel() {
   const isToggling = useSignal(false);
   const report = verdict.value;
   const [title, tone] = stateBadges[report?.state ?? 'off'];
-  const on = report !== undefined && report.state !== 'off';
+  const isEnabled = report !== undefined && report.state !== 'off';
   const toggle = async () => {
     isToggling.value = true;
-    await setVerdict(!on);
+    await setVerdict(!isEnabled);
     isToggling.value = false;
   };
   return (
@@ -34,11 +34,11 @@ export function VerdictPanel() {
         <span class="spacer" />
         <button
           type="button"
-          class={`button button-small ${on ? '' : 'button-primary'}`}
+          class={`button button-small ${isEnabled ? '' : 'button-primary'}`}
           disabled={isToggling.value}
           onClick={() => void toggle()}
         >
-          {on ? 'Stop watching' : 'Start watching'}
+          {isEnabled ? 'Stop watching' : 'Start watching'}
         </button>
       </div>
       {report === undefined || report.state === 'off' ? (

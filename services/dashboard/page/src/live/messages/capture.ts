@@ -1,6 +1,6 @@
 import { computed, effect, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { later } from '../../objects/clock.js';
+import { runLater } from '../../objects/clock.js';
 import { storedList } from '../../ui/stored.js';
 import { setContentCapture } from '../live.js';
 
@@ -10,24 +10,24 @@ import { setContentCapture } from '../live.js';
  */
 const lingerMs = 300_000;
 
-const optOut = storedList(localStorage, 'kubelab-no-contents');
-const openViews = signal(0);
+const storedOptOut = storedList(localStorage, 'kubelab-no-contents');
+const openViewCount = signal(0);
 
-export const mayCapture = computed(() => optOut.value.length === 0);
+export const isCaptureAllowed = computed(() => storedOptOut.value.length === 0);
 
 export function setCaptureAllowed(isAllowed: boolean): void {
-  optOut.value = isAllowed ? [] : ['off'];
+  storedOptOut.value = isAllowed ? [] : ['off'];
 }
 
-effect(() => setContentCapture(mayCapture.value && openViews.value > 0));
+effect(() => setContentCapture(isCaptureAllowed.value && openViewCount.value > 0));
 
 /** Captures the contents of messages while the calling view is open, unless the user has turned that off. */
 export function useCapture(): void {
   useEffect(() => {
-    openViews.value += 1;
+    openViewCount.value += 1;
     return () =>
-      void later(() => {
-        openViews.value -= 1;
+      void runLater(() => {
+        openViewCount.value -= 1;
       }, lingerMs);
   }, []);
 }

@@ -7,7 +7,7 @@ import {
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import './messages.css';
-import { ApiError, json } from '../../api.js';
+import { ApiError, requestJson } from '../../api.js';
 import { bytesText, clockText, durationText } from '../../model/format.js';
 import { poll } from '../../objects/clock.js';
 import { link } from '../../router.js';
@@ -21,24 +21,24 @@ export interface MessageRef extends Pick<ListedMessage, 'from' | 'to' | 'kind' |
 }
 
 function useMessageDetails(messageRef: MessageRef) {
-  const opened = useSignal<OpenedMessage | undefined>(undefined);
+  const details = useSignal<OpenedMessage | undefined>(undefined);
   const error = useSignal('');
   useEffect(() => {
     let rounds = 0;
     return poll(async () => {
-      const previousDetails = opened.peek();
-      const isAwaited = previousDetails?.expectsAnswer === true && previousDetails.answer === undefined && error.peek() === '';
+      const previousDetails = details.peek();
+      const awaitsResponse = previousDetails?.expectsAnswer === true && previousDetails.answer === undefined && error.peek() === '';
       rounds += 1;
-      if (rounds > roundsMin && !isAwaited) return;
+      if (rounds > roundsMin && !awaitsResponse) return;
       try {
-        opened.value = await json<OpenedMessage>('/dashboard/message', { method: 'POST', body: messageRef });
+        details.value = await requestJson<OpenedMessage>('/dashboard/message', { method: 'POST', body: messageRef });
       } catch (failure) {
         if (!(failure instanceof ApiError || failure instanceof TypeError)) throw failure;
         if (rounds >= roundsMin) error.value = failure.message;
       }
     }, refreshMs);
   }, [messageRef]);
-  return { opened: opened.value, error: error.value };
+  return { details: details.value, error: error.value };
 }
 
 /** Shows a message with its purpose, its content, its response and a diff of each object that it changed. */
@@ -51,10 +51,10 @@ export function MessageDialog({
 }) {
   const dialogRef = useRef<HTMLDialogElement>(null);
   useEffect(() => dialogRef.current?.showModal(), []);
-  const { opened, error } = useMessageDetails(messageRef);
-  const { from, to, kind, key, timeMs } = opened ?? messageRef;
+  const { details, error } = useMessageDetails(messageRef);
+  const { from, to, kind, key, timeMs } = details ?? messageRef;
   // `trace` is a W3C traceparent. The suffix -01 marks a sampled trace.
-  const traceId = opened?.trace?.endsWith('-01') === true ? opened.trace.slice(3, 35) : undefined;
+  const traceId = details?.trace?.endsWith('-01') === true ? details.trace.slice(3, 35) : undefined;
   return (
     <dialog ref={dialogRef} class="card opened" aria-label="Message" onClose={close}>
       <header>
@@ -78,10 +78,10 @@ export function MessageDialog({
           </a>
         )}
       </p>
-      {opened === undefined ? (
+      {details === undefined ? (
         <p role="status">{error === '' ? 'Opening …' : `The message could not be opened: ${error}.`}</p>
       ) : (
-        <MessageContents message={opened} />
+        <MessageContents message={details} />
       )}
     </dialog>
   );

@@ -13,7 +13,7 @@ export interface EarlierElections {
     readonly atMs: number;
     readonly member: string;
     readonly term: number;
-    readonly incident: number;
+    readonly incidentId: number;
   }[];
   /** The error from the history service, or ''. */
   readonly error: string;
@@ -56,7 +56,7 @@ async function readElections(signal: AbortSignal): Promise<EarlierElections['ele
           atMs: timeMs,
           member: instance,
           term: Number(subject.replace('term/', '')),
-          incident: id,
+          incidentId: id,
         })),
     )
     .sort((a, b) => b.atMs - a.atMs);

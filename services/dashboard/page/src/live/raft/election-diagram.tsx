@@ -17,7 +17,7 @@ const visibleEntryCount = 7;
 const dotTravelMs = 500;
 const dotsMax = 40;
 /** The label of a message moves above the cards if its line is shorter than this many times the font size. */
-const labelRoom = 12;
+const labelWidthEm = 12;
 
 type BoxesByMember = ReadonlyMap<string, Box>;
 
@@ -36,12 +36,12 @@ export function ElectionDiagram(props: {
   void raftChanges.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');
   const memberNames = states.map(({ name }) => name);
-  const moments = raftHistory.membersAt(Number.POSITIVE_INFINITY);
+  const snapshots = raftHistory.membersAt(Number.POSITIVE_INFINITY);
   const layout = electionLayout(memberNames.length, size);
   const boxes: BoxesByMember = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
   const dotLayerRef = useDots(props.showsMessages ? boxes : new Map());
-  const lastIndex = Math.max(visibleEntryCount, ...moments.map(({ status }) => status?.lastIndex ?? 0));
-  const indexes = Array.from({ length: visibleEntryCount }, (_, offset) => lastIndex - visibleEntryCount + 1 + offset);
+  const lastIndex = Math.max(visibleEntryCount, ...snapshots.map(({ status }) => status?.lastIndex ?? 0));
+  const logIndexes = Array.from({ length: visibleEntryCount }, (_, offset) => lastIndex - visibleEntryCount + 1 + offset);
   return (
     <section class="election card" aria-label="etcd members">
       <div class="election-frame" ref={frameRef}>
@@ -50,16 +50,16 @@ export function ElectionDiagram(props: {
             class="election-members"
             style={{ height: `${layout.height}px`, fontSize: `${layout.fontPixels}px` }}
           >
-            <Links boxes={boxes} select={props.select} />
+            <MemberLinks boxes={boxes} select={props.select} />
             <div ref={dotLayerRef} aria-hidden="true" />
             {[...boxes].map(([name, box], index) => (
               <ElectionMember
                 key={name}
-                moment={{ name, status: moments.find((moment) => moment.name === name)?.status }}
+                snapshot={{ name, status: snapshots.find((moment) => moment.name === name)?.status }}
                 momentMs={raftNowMs()}
-                card={buildCard(name, states[index], moments)}
+                card={buildCard(name, states[index], snapshots)}
                 box={box}
-                indexes={indexes}
+                logIndexes={logIndexes}
                 isSelected={props.selected === name}
                 select={props.select}
               />
@@ -75,7 +75,7 @@ export function ElectionDiagram(props: {
   );
 }
 
-function Links({ boxes, select }: { readonly boxes: BoxesByMember; readonly select: (selection: string) => void }) {
+function MemberLinks({ boxes, select }: { readonly boxes: BoxesByMember; readonly select: (selection: string) => void }) {
   const brokenLinkKeys = findBrokenLinks(
     activeFaults.value,
     components.value.map(({ name }) => name),
@@ -106,35 +106,35 @@ function NextMessage({ boxes, fontPixels }: { readonly boxes: BoxesByMember; rea
   if (message === undefined || fromBox === undefined || to === undefined) return null;
   const [start, end] = lineBetween(fromBox, to);
   const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI;
-  const isShort = Math.hypot(end.x - start.x, end.y - start.y) < labelRoom * fontPixels;
-  const label = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
+  const isShort = Math.hypot(end.x - start.x, end.y - start.y) < labelWidthEm * fontPixels;
+  const labelPosition = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
   // Place the label above a horizontal line, or to the side of a diagonal line.
-  if (fromBox.y === to.y) label.y = (isShort ? fromBox.y : label.y) - 1.2 * fontPixels;
-  else label.x += Math.sign(fromBox.y < to.y ? to.x - fromBox.x : fromBox.x - to.x) * 5.5 * fontPixels;
+  if (fromBox.y === to.y) labelPosition.y = (isShort ? fromBox.y : labelPosition.y) - 1.2 * fontPixels;
+  else labelPosition.x += Math.sign(fromBox.y < to.y ? to.x - fromBox.x : fromBox.x - to.x) * 5.5 * fontPixels;
   return (
     <div class="election-message" aria-hidden="true">
       <svg aria-hidden="true">
         <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
         <path d="M-16-9 2 0-16 9z" transform={`translate(${end.x} ${end.y}) rotate(${degrees})`} />
       </svg>
-      <span style={{ left: `${label.x}px`, top: `${label.y}px` }}>{message.kind}</span>
+      <span style={{ left: `${labelPosition.x}px`, top: `${labelPosition.y}px` }}>{message.kind}</span>
     </div>
   );
 }
 
 /** Returns the element in which a dot moves along a link whenever the members exchange messages. */
 function useDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
-  const layer = useRef<HTMLDivElement>(null);
-  const latest = useRef(boxes);
-  latest.current = boxes;
+  const layerRef = useRef<HTMLDivElement>(null);
+  const latestBoxes = useRef(boxes);
+  latestBoxes.current = boxes;
   useEffect(() => {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
     return onFlow((flows) => {
       for (const flow of flows) {
-        const fromBox = latest.current.get(flow.from);
-        const to = latest.current.get(flow.to);
-        if (fromBox && to && layer.current && layer.current.childElementCount < dotsMax) {
-          const dot = layer.current.appendChild(document.createElement('span'));
+        const fromBox = latestBoxes.current.get(flow.from);
+        const to = latestBoxes.current.get(flow.to);
+        if (fromBox && to && layerRef.current && layerRef.current.childElementCount < dotsMax) {
+          const dot = layerRef.current.appendChild(document.createElement('span'));
           dot.className = 'election-dot';
           const keyframes = lineBetween(fromBox, to).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
           dot.animate(keyframes, dotTravelMs).onfinish = () => dot.remove();
@@ -142,5 +142,5 @@ function useDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
       }
     });
   }, []);
-  return layer;
+  return layerRef;
 }

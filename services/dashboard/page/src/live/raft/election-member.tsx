@@ -5,32 +5,32 @@ import { type RaftMoment, roleText, termAt } from '../../model/raft-history.js';
 import { partsOfComponent } from '../../model/scene.js';
 import { boxStyle } from '../topology/box-style.js';
 import { highlightClass } from '../topology/scene.js';
-import { isLow, formatSeconds, useElectionTimer } from './election-timer.js';
+import { isTimerLow, formatSeconds, useElectionTimer } from './election-timer.js';
 import { raftHistory } from './history.js';
 import { shortName } from './short-name.js';
 import { Votes } from './votes.js';
 
 /** An etcd member in the election diagram, with its term, timer, role, votes and latest log entries. */
 export function ElectionMember(props: {
-  readonly moment: RaftMoment;
+  readonly snapshot: RaftMoment;
   readonly momentMs: number;
   readonly card: Card;
   readonly box: Box;
   /** The log indexes that all members show. */
-  readonly indexes: readonly number[];
+  readonly logIndexes: readonly number[];
   readonly isSelected: boolean;
   readonly select: (name: string) => void;
 }) {
   const { card, momentMs } = props;
-  const { name } = props.moment;
+  const { name } = props.snapshot;
   // Ignore the last reported status of a member that is down or not responding, because that status is stale.
-  const status = card.look === 'down' || card.look === 'silent' ? undefined : props.moment.status;
+  const status = card.variant === 'down' || card.variant === 'silent' ? undefined : props.snapshot.status;
   const reported = useElectionTimer({ history: raftHistory, name, momentMs, isLive: true });
   const timer = status && reported;
   return (
     <button
       type="button"
-      class={`elector elector-${status?.role ?? card.look} ${highlightClass(partsOfComponent(name))}`}
+      class={`elector elector-${status?.role ?? card.variant} ${highlightClass(partsOfComponent(name))}`}
       style={boxStyle(props.box)}
       data-component={name}
       aria-pressed={props.isSelected}
@@ -45,7 +45,7 @@ export function ElectionMember(props: {
           <span class="elector-timer number">timer {formatSeconds(timer.leftMs)} s</span>
         )}
       </span>
-      {status === undefined ? null : <Log status={status} indexes={props.indexes} />}
+      {status === undefined ? null : <LogEntries status={status} logIndexes={props.logIndexes} />}
     </button>
   );
 }
@@ -63,7 +63,7 @@ function TermDial({
         <circle cx="20" cy="20" r="17.5" />
         {timer === undefined ? null : (
           <circle
-            class={`elector-arc ${isLow(timer) ? 'elector-arc-low' : ''}`}
+            class={`elector-arc ${isTimerLow(timer) ? 'elector-arc-low' : ''}`}
             cx="20"
             cy="20"
             r="17.5"
@@ -85,12 +85,12 @@ function Vote({ status, momentMs }: { readonly status: RaftMemberStatus; readonl
   return <span>{status.vote === '' ? 'has not voted' : `voted for ${votedFor}`}</span>;
 }
 
-function Log({
+function LogEntries({
   status,
-  indexes,
+  logIndexes,
 }: {
   readonly status: RaftMemberStatus;
-  readonly indexes: readonly number[];
+  readonly logIndexes: readonly number[];
 }) {
   const stateOf = (index: number) => {
     if (index > status.lastIndex) return 'missing';
@@ -99,7 +99,7 @@ function Log({
   return (
     <span class="elector-log number">
       Log
-      {indexes.map((index) => (
+      {logIndexes.map((index) => (
         <span
           key={index}
           class={`elector-entry elector-entry-${stateOf(index)}`}

@@ -7,7 +7,7 @@ const frameMs = 50;
 /**
  * Below this remaining fraction, a timer is drawn as a warning. Heartbeats normally reset it much earlier.
  */
-const lowShare = 0.45;
+const warningFraction = 0.45;
 
 interface ElectionTimerProps {
   readonly history: RaftHistory;
@@ -39,8 +39,8 @@ export function useElectionTimer({
   return history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.passedMs : 0));
 }
 
-export function isLow({ leftMs, timeoutMs }: RaftElectionTimer): boolean {
-  return leftMs < lowShare * timeoutMs;
+export function isTimerLow({ leftMs, timeoutMs }: RaftElectionTimer): boolean {
+  return leftMs < warningFraction * timeoutMs;
 }
 
 /** Shows the time until a member starts an election. */
@@ -49,7 +49,7 @@ export function ElectionTimer(props: ElectionTimerProps) {
   if (timer === undefined) return null;
   const share = Math.min(1, timer.leftMs / timer.timeoutMs);
   return (
-    <div class={`raft-timer ${isLow(timer) ? 'raft-timer-low' : ''}`}>
+    <div class={`raft-timer ${isTimerLow(timer) ? 'raft-timer-low' : ''}`}>
       <span class="raft-timer-label">Election timer ({formatSeconds(timer.timeoutMs)} s)</span>
       <span class="number raft-timer-left">{formatSeconds(timer.leftMs)} s remaining</span>
       <span class="raft-timer-track" aria-hidden="true">

@@ -50,7 +50,7 @@ components.subscribe((states) => {
   for (const { name, sinceMs } of unavailableMembers)
     raftHistory.add(hasSamples(name) ? sinceMs : raftNowMs(), name, undefined);
   const componentNames = states.map(({ name }) => name);
-  const wereMembersRemoved = componentNames.length > 0 && raftHistory.keepOnly(reportedMs, componentNames);
+  const wereMembersRemoved = componentNames.length > 0 && raftHistory.retainMembers(reportedMs, componentNames);
   if (unavailableMembers.length > 0 || wereMembersRemoved) raftChanges.value += 1;
 });
 

@@ -12,24 +12,24 @@ const recentMs = 5_000;
 
 /** Draws each member's vote and the recent Raft messages as arrows between the members. */
 export function RaftArrows({
-  moments,
+  snapshots,
   isLive,
 }: {
-  readonly moments: readonly RaftMoment[];
+  readonly snapshots: readonly RaftMoment[];
   readonly isLive: boolean;
 }) {
   const recent = useRecentMessages();
-  const memberNames = moments.map(({ name }) => name);
-  const votes = moments.flatMap(({ name, status }) =>
+  const memberNames = snapshots.map(({ name }) => name);
+  const votes = snapshots.flatMap(({ name, status }) =>
     status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, look: 'vote' }] : [],
   );
-  const messages = memberNames.flatMap((from) =>
+  const messageArrows = memberNames.flatMap((from) =>
     memberNames.map((to) => {
       const kinds = recent.filter((flow) => flow.from === from && flow.to === to).map(({ kind }) => kind);
       return { from, to, text: kinds.sort().join(', '), look: 'message' };
     }),
   );
-  const arrows = [...votes, ...(isLive ? messages : [])].filter(
+  const arrows = [...votes, ...(isLive ? messageArrows : [])].filter(
     ({ from, to, text }) => text !== '' && from !== to && memberNames.includes(to),
   );
   const percent = (columns: number) => `${(100 * columns) / memberNames.length}%`;
@@ -39,7 +39,7 @@ export function RaftArrows({
         <h2>{isLive ? `Votes, and messages of the last ${recentMs / 1_000} s` : 'Votes'}</h2>
       </div>
       <p class="raft-arrows-names" aria-hidden="true">
-        {moments.map(({ name, status }) => (
+        {snapshots.map(({ name, status }) => (
           <span key={name} class={`badge ${status === undefined ? 'badge-bad' : ''}`}>
             {shortName(name)}
           </span>
@@ -77,15 +77,15 @@ export function RaftArrows({
  * reports already do so.
  */
 function useRecentMessages(): Flow[] {
-  const latest = useMemo(() => new Map<string, Flow & { readonly atMs: number }>(), []);
+  const latestFlows = useMemo(() => new Map<string, Flow & { readonly atMs: number }>(), []);
   useEffect(
     () =>
       onFlow((flows) => {
         for (const flow of flows.filter(({ kind }) => messageGroupOf(kind) === 'raft'))
-          latest.set(`${flow.from} ${flow.to} ${flow.kind}`, { atMs: clusterNowMs(), ...flow });
+          latestFlows.set(`${flow.from} ${flow.to} ${flow.kind}`, { atMs: clusterNowMs(), ...flow });
       }),
     [],
   );
-  for (const [key, { atMs }] of latest) if (clusterNowMs() - atMs > recentMs) latest.delete(key);
-  return [...latest.values()];
+  for (const [key, { atMs }] of latestFlows) if (clusterNowMs() - atMs > recentMs) latestFlows.delete(key);
+  return [...latestFlows.values()];
 }

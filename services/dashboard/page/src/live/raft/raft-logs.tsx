@@ -9,11 +9,11 @@ const spareCells = 2;
  * Shows the tail of each etcd member's Raft log, one row per member: each entry's term, whether it is
  * appended, committed or applied, and the leader's match index for each follower.
  */
-export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] }) {
-  const lastIndex = Math.max(0, ...moments.map(({ status }) => status?.lastIndex ?? 0));
+export function RaftLogs({ snapshots }: { readonly snapshots: readonly RaftMoment[] }) {
+  const lastIndex = Math.max(0, ...snapshots.map(({ status }) => status?.lastIndex ?? 0));
   const firstIndex = Math.max(1, lastIndex + spareCells - cellCount + 1);
   const indexes = Array.from({ length: cellCount }, (_, offset) => firstIndex + offset);
-  const leader = moments.find(({ status }) => status?.role === 'leader')?.status;
+  const leader = snapshots.find(({ status }) => status?.role === 'leader')?.status;
   return (
     <section class="card raft-logs" aria-label="Logs">
       <div class="card-head">
@@ -43,8 +43,8 @@ export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] 
             </span>
           ))}
         </div>
-        {moments.map(({ name, status }) => {
-          const match = leader?.followers?.find((follower) => follower.name === name)?.match;
+        {snapshots.map(({ name, status }) => {
+          const matchIndex = leader?.followers?.find((follower) => follower.name === name)?.match;
           return (
             <div class="raft-row" key={name}>
               <span class="raft-row-name">{shortName(name)}</span>
@@ -54,7 +54,7 @@ export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] 
                   class={`cell number ${cellClass(status, index)} ${beginsTerm(status, index) ? 'cell-new-term' : ''}`}
                 >
                   {termAt(status, index)}
-                  {match === index ? <span class="cell-mark">▲</span> : null}
+                  {matchIndex === index ? <span class="cell-mark">▲</span> : null}
                 </span>
               ))}
               <span class="visually-hidden">

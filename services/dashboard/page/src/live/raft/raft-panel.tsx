@@ -35,7 +35,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
   if (span === undefined && states.length === 0)
     return (
       <>
-        {title === undefined ? null : <Header title={title} moments={[]} />}
+        {title === undefined ? null : <Header title={title} snapshots={[]} />}
         <Notice title="No etcd member has responded yet">
           The dashboard polls each member five times a second.
         </Notice>
@@ -45,13 +45,13 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
   const momentMs = atMs ?? selectedTime.value ?? endMs;
   const isLive = (atMs ?? selectedTime.value) === undefined;
   const configuredMembers = isLive ? states : [];
-  const moments = addUnreportedMembers(history.membersAt(momentMs), configuredMembers);
+  const snapshots = addUnreportedMembers(history.membersAt(momentMs), configuredMembers);
   return (
     <div class="raft">
       {title === undefined ? null : (
         <Header
           title={title}
-          moments={moments}
+          snapshots={snapshots}
           quorum={quorumAt(history, momentMs, configuredMembers)}
           momentMs={momentMs}
           selectedTime={selectedTime}
@@ -61,22 +61,22 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
         <RaftTimeline history={history} fromMs={span?.fromMs ?? endMs} endMs={endMs} selectedTime={selectedTime} />
       ) : null}
       <div class="raft-members">
-        {moments.map((moment) => (
-          <Member
-            key={moment.name}
-            moment={moment}
-            state={configuredMembers.find(({ name }) => name === moment.name)}
+        {snapshots.map((snapshot) => (
+          <MemberCard
+            key={snapshot.name}
+            snapshot={snapshot}
+            state={configuredMembers.find(({ name }) => name === snapshot.name)}
             momentMs={momentMs}
-            ballots={moment.status ? history.ballotsFor(moment.status, momentMs) : []}
+            ballots={snapshot.status ? history.ballotsFor(snapshot.status, momentMs) : []}
           >
-            <ElectionTimer history={history} name={moment.name} momentMs={momentMs} isLive={isLive} />
-            {isLive ? <MessageMark name={moment.name} /> : null}
-          </Member>
+            <ElectionTimer history={history} name={snapshot.name} momentMs={momentMs} isLive={isLive} />
+            {isLive ? <MessageMark name={snapshot.name} /> : null}
+          </MemberCard>
         ))}
       </div>
-      <RaftLogs moments={moments} />
+      <RaftLogs snapshots={snapshots} />
       <div class="raft-activity">
-        <RaftArrows moments={moments} isLive={isLive} />
+        <RaftArrows snapshots={snapshots} isLive={isLive} />
         <EventList
           history={history}
           earlierElections={earlierElections}
@@ -90,15 +90,15 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
 
 function Header(props: {
   readonly title: string;
-  readonly moments: readonly RaftMoment[];
+  readonly snapshots: readonly RaftMoment[];
   readonly quorum?: Quorum;
   readonly momentMs?: number;
   readonly selectedTime?: SelectedTime;
 }) {
-  const { title, moments, quorum, momentMs, selectedTime } = props;
-  const terms = moments.flatMap(({ status }) => (status === undefined ? [] : [status.term]));
+  const { title, snapshots, quorum, momentMs, selectedTime } = props;
+  const terms = snapshots.flatMap(({ status }) => (status === undefined ? [] : [status.term]));
   const term = Math.max(0, ...terms);
-  const leader = moments.find(({ status }) => status?.role === 'leader' && status.term === term)?.name;
+  const leader = snapshots.find(({ status }) => status?.role === 'leader' && status.term === term)?.name;
   return (
     <header class="view-head">
       <h1>{title}</h1>
@@ -137,14 +137,14 @@ function Header(props: {
   );
 }
 
-function Member(props: {
-  readonly moment: RaftMoment;
+function MemberCard(props: {
+  readonly snapshot: RaftMoment;
   readonly momentMs: number;
   readonly state: ComponentState | undefined;
   readonly ballots: readonly Ballot[];
   readonly children: ComponentChildren;
 }) {
-  const { name, status } = props.moment;
+  const { name, status } = props.snapshot;
   const { state, sinceMs } = props.state ?? {};
   const role = status?.role ?? (state === 'running' || state === 'starting' ? 'loading' : 'gone');
   const outageLabel = state === 'down' ? 'down' : 'no response';
@@ -261,15 +261,15 @@ function EventList(props: {
               </button>
             </li>
           ))}
-          {olderElections.map(({ atMs, member, term, incident }) => (
-            <li key={`${incident} ${term}`}>
-              <a href={link('/incidents', String(incident))}>
+          {olderElections.map(({ atMs, member, term, incidentId }) => (
+            <li key={`${incidentId} ${term}`}>
+              <a href={link('/incidents', String(incidentId))}>
                 <span class="number muted">{clockText(atMs)}</span>
                 <span class="dot raft-event-leader" aria-hidden="true" />
                 <span>
                   <strong>{shortName(member)}</strong> was elected in term {term}
                 </span>
-                <span class="raft-ago">Incident {incident}</span>
+                <span class="raft-ago">Incident {incidentId}</span>
               </a>
             </li>
           ))}

@@ -3,7 +3,7 @@ import { type RaftHistory, roleText } from '../../model/raft-history.js';
 import { ticksOf } from '../../model/trace-axis.js';
 import { shortName } from './short-name.js';
 
-const legend = {
+const roleLabels = {
   leader: 'leader',
   follower: 'follower',
   candidate: '(pre-)candidate',
@@ -24,16 +24,16 @@ export function RaftTimeline(props: {
   readonly selectedTime: SelectedTime;
 }) {
   const { history, fromMs, endMs, selectedTime } = props;
-  const length = Math.max(1, endMs - fromMs);
-  const momentMs = selectedTime.value ?? endMs;
-  const percent = (ms: number) => `${(100 * (ms - fromMs)) / length}%`;
+  const durationMs = Math.max(1, endMs - fromMs);
+  const cursorTimeMs = selectedTime.value ?? endMs;
+  const percent = (ms: number) => `${(100 * (ms - fromMs)) / durationMs}%`;
   const stepToChange = (direction: 1 | -1) => {
-    selectedTime.value = history.adjacentChangeMs(momentMs, direction) ?? momentMs;
+    selectedTime.value = history.adjacentChangeMs(cursorTimeMs, direction) ?? cursorTimeMs;
   };
   return (
     <section class="card time" aria-label="Time">
       <ul class="raft-legend time-legend" aria-label="Roles">
-        {Object.entries(legend).map(([role, text]) => (
+        {Object.entries(roleLabels).map(([role, text]) => (
           <li key={role}>
             <span class={`time-key time-${role}`} />
             {text}
@@ -52,17 +52,17 @@ export function RaftTimeline(props: {
                   title={`${roleText(span.role)}, term ${span.term}`}
                   style={{
                     left: percent(span.fromMs),
-                    width: `${(100 * (span.toMs - span.fromMs)) / length}%`,
+                    width: `${(100 * (span.toMs - span.fromMs)) / durationMs}%`,
                   }}
                 />
               ))}
-              <span class="time-cursor" style={{ left: percent(momentMs) }} />
+              <span class="time-cursor" style={{ left: percent(cursorTimeMs) }} />
             </div>
           </div>
         ))}
       </div>
       <div class="time-axis muted number" aria-hidden="true">
-        {ticksOf(length).map(({ atMs, text }) => (
+        {ticksOf(durationMs).map(({ atMs, text }) => (
           <span key={atMs} style={{ right: percent(fromMs + atMs) }}>
             {atMs === 0 ? 'now' : `${text} ago`}
           </span>
@@ -81,11 +81,11 @@ export function RaftTimeline(props: {
           type="range"
           class="time-slider"
           aria-label="Moment"
-          aria-valuetext={clockText(momentMs)}
+          aria-valuetext={clockText(cursorTimeMs)}
           min={fromMs}
           max={endMs}
           step="any"
-          value={momentMs}
+          value={cursorTimeMs}
           onInput={(event) => (selectedTime.value = Number(event.currentTarget.value))}
         />
       </div>

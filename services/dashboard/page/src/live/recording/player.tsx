@@ -15,7 +15,7 @@ const rateWindowMs = 1_000;
 /** Longer gaps between two frames (while the browser tab was hidden) are capped at this value. */
 const frameMsMax = 250;
 const tabs = ['Topology', 'Raft', 'Messages', 'Faults'] as const;
-const nothingHidden: ReadonlySet<MessageGroup> = new Set();
+const noHiddenGroups: ReadonlySet<MessageGroup> = new Set();
 
 /**
  * Drives the playback. `t` is the position in milliseconds from the start of the recording. `onFlow`
@@ -58,7 +58,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const faults = playback.faultsAt(t.value);
   const activeFaults = faults.filter(({ state }) => state === 'active' || state === 'injecting');
   const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
-  const links = useMemo(() => linksOf(playback, t.value), [playback, Math.round(t.value / 100)]);
+  const linkRates = useMemo(() => linkRatesAt(playback, t.value), [playback, Math.round(t.value / 100)]);
   const parsedFaults = useMemo(
     () => activeFaults.flatMap(({ fault, injectedAtMs }) => tryParseFault(fault, playback.leadersAt(injectedAtMs))),
     [activeFaults.map(({ id, state }) => `${id} ${state}`).join()],
@@ -95,8 +95,8 @@ export function Player({ playback }: { readonly playback: Playback }) {
           componentNames={componentNames}
           members={playback.raft.membersAt(playback.wallClockMs(t.value))}
           placement={undefined}
-          links={links}
-          hiddenGroups={nothingHidden}
+          links={linkRates}
+          hiddenGroups={noHiddenGroups}
           selected={selected.value}
           select={(selection) => {
             selected.value = selection;
@@ -133,13 +133,13 @@ function tryParseFault(fault: unknown, targets: readonly string[]) {
   }
 }
 
-function linksOf(playback: Playback, t: number): LinkRate[] {
-  const links = new Map<string, LinkRate>();
+function linkRatesAt(playback: Playback, t: number): LinkRate[] {
+  const linkRates = new Map<string, LinkRate>();
   for (const { from, to, messages, bytes } of playback.flowsBetween(t - rateWindowMs, t)) {
     const key = linkKey(from, to);
     const [a = '', b = ''] = key.split('|');
-    const previousRate = links.get(key);
-    links.set(key, {
+    const previousRate = linkRates.get(key);
+    linkRates.set(key, {
       key,
       a,
       b,
@@ -147,7 +147,7 @@ function linksOf(playback: Playback, t: number): LinkRate[] {
       bytesPerSecond: (previousRate?.bytesPerSecond ?? 0) + bytes,
     });
   }
-  return [...links.values()];
+  return [...linkRates.values()];
 }
 
 interface MutableValue<T> {

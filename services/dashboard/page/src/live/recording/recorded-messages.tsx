@@ -18,14 +18,14 @@ export function RecordedMessages(props: {
   const filter = useSignal('');
   const [firstComponent, secondComponent] = selected.split('|');
   const filterText = filter.value.toLowerCase();
-  const matches = playback.messages(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
+  const matchingMessages = playback.messagesBetween(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
     const [sender, receiver] = [playback.diagramNameOf(from), playback.diagramNameOf(to)];
     const isSelected =
       selected === '' ||
       (secondComponent === undefined ? sender === firstComponent || receiver === firstComponent : (sender === firstComponent && receiver === secondComponent) || (sender === secondComponent && receiver === firstComponent));
     return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
   });
-  const visibleMessages = matches.slice(-rowsMax).reverse();
+  const visibleMessages = matchingMessages.slice(-rowsMax).reverse();
   return (
     <section class="card recorded" aria-label="Messages">
       <div class="card-head">
@@ -42,7 +42,7 @@ export function RecordedMessages(props: {
             Only {selected.replace('|', ' ↔ ')} ✕
           </button>
         )}
-        <span class="muted number">{matches.length} in the last 10 s</span>
+        <span class="muted number">{matchingMessages.length} in the last 10 s</span>
       </div>
       {visibleMessages.length === 0 ? (
         <p class="card-body muted">There are no messages at this moment.</p>

@@ -9,7 +9,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { Player } from './player.js';
 
 /** The loaded recording. This is module state, so that it survives a switch to another view. */
-const opened = signal<{ readonly name: string; readonly playback: Playback } | undefined>(undefined);
+const loadedRecording = signal<{ readonly name: string; readonly playback: Playback } | undefined>(undefined);
 
 const bytesMax = 100 * 2 ** 20;
 
@@ -45,14 +45,14 @@ export default function RecordingView() {
     if (file === undefined) return;
     isLoading.value = true;
     try {
-      opened.value = { name: file.name, playback: new Playback(parseRecording(await textOf(file))) };
+      loadedRecording.value = { name: file.name, playback: new Playback(parseRecording(await textOf(file))) };
       errorMessage.value = '';
     } catch (failure) {
       errorMessage.value = messageOf(failure);
     }
     isLoading.value = false;
   };
-  const recording = opened.value;
+  const recording = loadedRecording.value;
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: dropping is a second way; the button is the first
     <div

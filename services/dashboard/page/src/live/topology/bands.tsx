@@ -7,14 +7,14 @@ import { rateText } from '../../model/format.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, connectionFailures } from '../connections.js';
 import { boxStyle } from './box-style.js';
-import { onDemand } from './on-demand.js';
+import { lazyComponent } from './on-demand.js';
 import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
 /** A Service stays red for this long after a connection has failed. */
 const failureHighlightMs = 4_000;
 const kindTitles = { service: 'Service', ingress: 'Ingress', workload: 'Pods' };
-const TrafficLayer = onDemand(async () => (await import('./traffic-layer.js')).TrafficLayer);
+const TrafficLayer = lazyComponent(async () => (await import('./traffic-layer.js')).TrafficLayer);
 
 /**
  * Draws the topology diagram's horizontal rows (bands) for Services, Ingresses and workloads: a header card
@@ -32,20 +32,20 @@ export function Bands(props: {
   const recentFailures = connectionFailures.value.filter(
     (connection) => hasFailed(connection) && lastSeenMs(connection) > sinceMs,
   );
-  const outcomes = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));
+  const failureByService = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));
   const callersByService = collectCallers(chart, sinceMs);
   const renderHeader = (placed: PlacedHeader) => {
     const { kind, key, pods, endpoints } = placed.head;
     const [namespace, name] = key.split('/');
-    const [failure, rate = 0] = kind === 'service' ? [outcomes.get(key), rates.get(key)] : [];
+    const [failure, rate = 0] = kind === 'service' ? [failureByService.get(key), rates.get(key)] : [];
     const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
-    const isCutOff = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
-    const isBad = isDown || isCutOff || failure !== undefined || placed.head.isServed === false;
+    const isUnreachable = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
+    const hasProblem = isDown || isUnreachable || failure !== undefined || placed.head.isServed === false;
     return (
       <button
         type="button"
         key={`${kind}/${key}/${placed.band.machines[0]?.name}`}
-        class={`head head-${kind} ${isBad ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placed.head))}`}
+        class={`head head-${kind} ${hasProblem ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placed.head))}`}
         style={boxStyle(placed)}
         title={`${kindTitles[kind]} ${key}`}
         data-service={kind === 'service' ? key : undefined}

@@ -15,21 +15,21 @@ export function findBrokenLinks(
     for (const from of senders) for (const to of receivers) if (from !== to) brokenKeys.add(linkKey(from, to));
   };
   for (const { fault, targets = [] } of faults) {
-    const matching = (target: string) => instancesOf(target, instanceNames, targets);
+    const resolveTarget = (target: string) => resolveInstances(target, instanceNames, targets);
     if (fault.kind === 'link') {
       // Leave out faults that affect all links of a component: so many dashed lines would clutter the
       // diagram.
-      if (fault.from !== '*' && fault.to !== '*') markBroken(matching(fault.from), matching(fault.to));
+      if (fault.from !== '*' && fault.to !== '*') markBroken(resolveTarget(fault.from), resolveTarget(fault.to));
     } else if (fault.kind === 'isolate') {
       markBroken(
         targets.filter((name) => instanceNames.includes(name)),
-        matching('apiserver'),
+        resolveTarget('apiserver'),
       );
     } else if (fault.kind === 'partition') {
       // An instance belongs to the first group that names it.
       const assignedInstances: string[] = [];
       for (const group of fault.groups) {
-        const members = group.flatMap(matching).filter((name) => !assignedInstances.includes(name));
+        const members = group.flatMap(resolveTarget).filter((name) => !assignedInstances.includes(name));
         markBroken(assignedInstances, members);
         assignedInstances.push(...members);
       }
@@ -38,16 +38,16 @@ export function findBrokenLinks(
   return brokenKeys;
 }
 
-function instancesOf(
+function resolveInstances(
   target: string,
   instanceNames: readonly string[],
   targets: readonly string[],
 ): readonly string[] {
-  const isOf = (kind: string) => (name: string) =>
+  const hasKind = (kind: string) => (name: string) =>
     name.replace(/-\d+$/, '') === kind || parseInstanceName(name)?.description.kind === kind;
   if (target === '*') return instanceNames;
   // Use the fault's targets, because the role may have passed to another instance after the injection.
   const electedKind = target === 'leader' ? 'etcd-raft' : /^active (.+)$/.exec(target)?.[1];
-  if (electedKind !== undefined) return targets.filter(isOf(electedKind)).slice(0, 1);
-  return instanceNames.includes(target) ? [target] : instanceNames.filter(isOf(target));
+  if (electedKind !== undefined) return targets.filter(hasKind(electedKind)).slice(0, 1);
+  return instanceNames.includes(target) ? [target] : instanceNames.filter(hasKind(target));
 }

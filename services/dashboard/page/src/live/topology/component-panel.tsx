@@ -1,9 +1,9 @@
 import { parseInstanceName } from '@kubelab/topology';
-import { buildCard, type MemberMoment } from '../../model/cards.js';
+import { buildCard, type MemberSnapshot } from '../../model/cards.js';
 import { bytesText, durationText, rateText } from '../../model/format.js';
 import { clientName } from '../../model/layout.js';
 import type { LinkRate } from '../../model/rates.js';
-import { FaultButtons, nodeButtons } from '../chaos/fault-buttons.js';
+import { FaultButtons, nodeFaultButtons } from '../chaos/fault-buttons.js';
 import { components } from '../live.js';
 import { ComponentLog } from './component-log.js';
 import { SidePanelHeader } from './side-head.js';
@@ -25,13 +25,13 @@ const processFaults: readonly {
  */
 export function ComponentPanel(props: {
   readonly name: string;
-  readonly members: readonly MemberMoment[];
+  readonly members: readonly MemberSnapshot[];
   readonly links: readonly LinkRate[];
   readonly select: (selection: string) => void;
 }) {
   const { name, members, links, select } = props;
   const state = components.value.find((component) => component.name === name);
-  const { title, statusText, look } = buildCard(name, state, members);
+  const { title, statusText, variant } = buildCard(name, state, members);
   const componentLinks = links.filter(({ a, b }) => a === name || b === name);
   return (
     <>
@@ -50,7 +50,7 @@ export function ComponentPanel(props: {
           <dl class="facts">
             <dt>State</dt>
             <dd class="facts-wide" aria-live="polite">
-              {look === 'running' ? `ready · ${statusText}` : statusText}
+              {variant === 'running' ? `ready · ${statusText}` : statusText}
             </dd>
             <dt>Memory</dt>
             <dd class="number">{state.memoryBytes ? bytesText(state.memoryBytes) : '–'}</dd>
@@ -88,7 +88,7 @@ export function ComponentPanel(props: {
 function FaultActions({ name }: { readonly name: string }) {
   const buttons = [
     ...processFaults.map(({ kind, ...labels }) => ({ ...labels, fault: { kind, target: name } })),
-    ...(parseInstanceName(name)?.description.kind === 'kubelet' ? nodeButtons(name) : []),
+    ...(parseInstanceName(name)?.description.kind === 'kubelet' ? nodeFaultButtons(name) : []),
   ];
   return (
     <div class="actions">

@@ -43,13 +43,13 @@ export class ConnectionDots {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
     const sample = connections.slice(-perReportMax);
     for (const [index, connection] of sample.entries())
-      for (const [order, { route, isFailed }] of routesOf(connection)
+      for (const [attempt, { route, isFailed }] of routesOf(connection)
         .slice(0, dotsMax - this.#dots.size)
         .entries()) {
         const element = this.#parent.appendChild(document.createElement('span'));
         element.className = `way-dot ${isFailed ? 'way-failed' : 'way-good'}`;
         element.addEventListener('pointerdown', () => this.#onOpen(connection));
-        const startMs = animationNowMs() + (index / sample.length) * spreadMs + order * retryMs;
+        const startMs = animationNowMs() + (index / sample.length) * spreadMs + attempt * retryMs;
         this.#dots.add({ element, track: trackOf(route), startMs });
       }
     this.#animate();

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { clockText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
 import { connections } from '../connections.js';
-import { isSelectedBy } from './connection-selection.js';
+import { connectionFilterFor } from './connection-selection.js';
 
 const rowsMax = 40;
 const tones = {
@@ -37,7 +37,7 @@ export function ConnectionList(props: {
   const frozenConnections = useSignal<readonly Connection[] | undefined>(undefined);
   const freeze = () => (frozenConnections.value ??= connections.value);
   const unfreeze = () => (frozenConnections.value = undefined);
-  const selectedConnections = (frozenConnections.value ?? connections.value).filter(isSelectedBy(props.selected));
+  const selectedConnections = (frozenConnections.value ?? connections.value).filter(connectionFilterFor(props.selected));
   const visibleConnections = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
     .filter((connection) =>
       `${connection.id} ${connection.service} ${routeText(connection)}`.includes(searchText.value.trim()),

@@ -5,21 +5,21 @@ import { connections } from '../connections.js';
  * Caches the selected connection, so that its panel stays open after it is evicted from the list of recent
  * connections.
  */
-let opened: Connection | undefined;
+let cachedConnection: Connection | undefined;
 
 /** Returns the connection selected in the topology view, if `selected` has the form `connection/ID`. */
 export function findSelectedConnection(selected: string): Connection | undefined {
   const [kind, id] = selected.split('/');
   if (kind !== 'connection') return undefined;
-  opened = connections.value.find((connection) => connection.id === id) ?? opened;
-  return opened?.id === id ? opened : undefined;
+  cachedConnection = connections.value.find((connection) => connection.id === id) ?? cachedConnection;
+  return cachedConnection?.id === id ? cachedConnection : undefined;
 }
 
 /**
  * Returns a predicate that matches the selected connection, or the connections of the selected Service or
  * Ingress. Without a selection, all connections match.
  */
-export function isSelectedBy(selected: string): (connection: Connection) => boolean {
+export function connectionFilterFor(selected: string): (connection: Connection) => boolean {
   const [, kind, key] = /^(\w+)\/(.*)$/.exec(selected) ?? [];
   return ({ id, service, hops }) => {
     if (kind === 'ingress') return hops.some(({ ingress }) => ingress === key);

@@ -13,9 +13,9 @@ const failureDisplayMs = 120_000;
  * connection.
  */
 export function ConnectionsStrip({ select }: { readonly select: (selection: string) => void }) {
-  const [latest, latestFailure] = [connections.value.at(-1), connectionFailures.value.at(-1)];
-  if (latest === undefined) return null;
-  const shownConnection = latestFailure && lastSeenMs(latest) - lastSeenMs(latestFailure) < failureDisplayMs ? latestFailure : latest;
+  const [latestConnection, latestFailure] = [connections.value.at(-1), connectionFailures.value.at(-1)];
+  if (latestConnection === undefined) return null;
+  const shownConnection = latestFailure && lastSeenMs(latestConnection) - lastSeenMs(latestFailure) < failureDisplayMs ? latestFailure : latestConnection;
   const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = hasProblem(shownConnection);
   // A connection that had a problem but is now open is shown as rerouted.

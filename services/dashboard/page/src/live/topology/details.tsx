@@ -1,5 +1,5 @@
 import { shortKey } from '@kubelab/telemetry/connections';
-import type { MemberMoment } from '../../model/cards.js';
+import type { MemberSnapshot } from '../../model/cards.js';
 import type { LinkRate } from '../../model/rates.js';
 import { objectLink } from '../../objects/places.js';
 import { EndpointsTab } from '../../objects/tabs/endpoints-tab.js';
@@ -24,7 +24,7 @@ export function DetailsPanel(props: {
   readonly selected: string;
   readonly select: (selection: string) => void;
   readonly links: readonly LinkRate[];
-  readonly members: readonly MemberMoment[];
+  readonly members: readonly MemberSnapshot[];
 }) {
   const { selected, select, links, members } = props;
   // Selecting the current selection again deselects it.

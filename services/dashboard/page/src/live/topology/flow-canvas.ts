@@ -33,7 +33,7 @@ const linkStyles = ['quiet', 'faulty', 'busy'] as const;
 
 export interface DrawnLink {
   readonly key: string;
-  readonly look: (typeof linkStyles)[number];
+  readonly style: (typeof linkStyles)[number];
 }
 
 /** The clock that drives the animation. */
@@ -57,7 +57,7 @@ interface Spark extends Line {
 }
 
 interface Colours {
-  readonly links: Readonly<Record<DrawnLink['look'], string>>;
+  readonly links: Readonly<Record<DrawnLink['style'], string>>;
   readonly accent: string;
   readonly groups: Readonly<Record<MessageGroup, string>>;
 }
@@ -89,7 +89,7 @@ export class FlowCanvas {
   #frameId: number | undefined;
   #framesDrawn = 0;
   #averageFrameMs = 16;
-  #lastMs: number | undefined;
+  #lastFrameAtMs: number | undefined;
   #drawnAtMs = 0;
 
   constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: SparkClock) {
@@ -175,11 +175,11 @@ export class FlowCanvas {
   linkAt(x: number, y: number): string | undefined {
     const [px, py] = [x / this.#scale, y / this.#scale];
     let nearestKey: string | undefined;
-    let nearest = 9 / this.#scale;
+    let nearestDistance = 9 / this.#scale;
     for (const { key } of this.#links)
       for (const point of this.#getLine(key)?.track.points ?? []) {
         const distance = Math.hypot(point.x - px, point.y - py);
-        if (distance < nearest) [nearestKey, nearest] = [key, distance];
+        if (distance < nearestDistance) [nearestKey, nearestDistance] = [key, distance];
       }
     return nearestKey;
   }
@@ -207,9 +207,9 @@ export class FlowCanvas {
     this.#frameId ??= requestAnimationFrame((nowMs) => {
       this.#frameId = undefined;
       const isMoving = this.#sparks.length > 0 && !this.#clock.isPaused();
-      if (this.#lastMs !== undefined)
-        this.#averageFrameMs = 0.9 * this.#averageFrameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
-      this.#lastMs = isMoving ? nowMs : undefined;
+      if (this.#lastFrameAtMs !== undefined)
+        this.#averageFrameMs = 0.9 * this.#averageFrameMs + 0.1 * Math.min(nowMs - this.#lastFrameAtMs, 200);
+      this.#lastFrameAtMs = isMoving ? nowMs : undefined;
       const drawIntervalMs = isMoving && this.#averageFrameMs > slowFrameMs ? slowDrawMs : 0;
       if (nowMs - this.#drawnAtMs >= drawIntervalMs) {
         this.#drawnAtMs = nowMs;
@@ -241,11 +241,11 @@ export class FlowCanvas {
     for (const style of linkStyles) {
       context.strokeStyle = this.#colours.links[style];
       context.setLineDash(style === 'faulty' ? [6, 5] : []);
-      for (const link of this.#links) if (link.look === style) stroke(link.key);
+      for (const link of this.#links) if (link.style === style) stroke(link.key);
     }
     // Colour each link like the message that travels on it, so that the sender and receiver are easy to find.
     const faultyPaths = this.#links
-      .filter(({ look }) => look === 'faulty')
+      .filter(({ style }) => style === 'faulty')
       .map(({ key }) => this.#getLine(key)?.path);
     for (const [path, group] of new Map(this.#sparks.map((spark) => [spark.path, spark.group]))) {
       context.strokeStyle = this.#colours.groups[group];
@@ -253,10 +253,10 @@ export class FlowCanvas {
     }
     context.lineWidth = 2.4;
     context.strokeStyle = this.#colours.accent;
-    for (const { key, look } of this.#links) {
-      const isOfSelected =
-        look === 'busy' && key.split('|').some((end) => end === this.#selected || end === this.#hoveredKey);
-      if (isOfSelected || key === this.#selected || key === this.#hoveredKey) stroke(key);
+    for (const { key, style } of this.#links) {
+      const touchesSelection =
+        style === 'busy' && key.split('|').some((end) => end === this.#selected || end === this.#hoveredKey);
+      if (touchesSelection || key === this.#selected || key === this.#hoveredKey) stroke(key);
     }
   }
 

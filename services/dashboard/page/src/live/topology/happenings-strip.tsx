@@ -6,10 +6,10 @@ import { FreshnessBanner } from '../../incidents/freshness-banner.js';
 import { mergeActivity } from '../../model/folding.js';
 import { clockText } from '../../model/format.js';
 import type { ActivityEntry } from '../../model/happening.js';
-import { incidentOf } from '../../model/happenings.js';
+import { findRelatedIncident } from '../../model/happenings.js';
 import { usePods } from '../../objects/cluster-feeds.js';
 import { link, setQuery } from '../../router.js';
-import { chaosError, chaosMessage, inject } from '../chaos/chaos.js';
+import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { activityEntries, updateActivity } from '../happenings.js';
 import { lacksComponent } from '../live.js';
 import { emptyServices } from '../service-health.js';
@@ -48,13 +48,13 @@ export function ActivityStrip() {
               <ActivityLine
                 key={`${entry.name} ${entry.text}`}
                 entry={entry}
-                incident={incidentOf(entry, recent.incidents)}
+                incident={findRelatedIncident(entry, recent.incidents)}
               />
             ))}
           </ol>
         )}
         <IncidentLinks {...recent} />
-        <KillButton />
+        <KillLeaderButton />
       </section>
     </>
   );
@@ -137,12 +137,12 @@ function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
   );
 }
 
-function KillButton() {
+function KillLeaderButton() {
   const problem = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
   const isKilling = useSignal(false);
-  const kill = async () => {
+  const killLeader = async () => {
     isKilling.value = true;
-    await inject({ kind: 'kill', target: 'leader' }, 'Kill the leader');
+    await injectFault({ kind: 'kill', target: 'leader' }, 'Kill the leader');
     isKilling.value = false;
   };
   return (
@@ -151,7 +151,7 @@ function KillButton() {
         type="button"
         class="button button-danger"
         disabled={isKilling.value || chaosError.value !== ''}
-        onClick={() => void kill()}
+        onClick={() => void killLeader()}
       >
         Kill the leader
       </button>

@@ -8,9 +8,9 @@ import { filterMessages, formatRow, withMessages } from '../../model/message-row
 import { route, setQuery } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
-import { activeFaults, chaosMessage, inject } from '../chaos/chaos.js';
+import { activeFaults, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { watchEdge } from '../live.js';
-import { setCaptureAllowed, mayCapture } from '../messages/capture.js';
+import { setCaptureAllowed, isCaptureAllowed } from '../messages/capture.js';
 import { MessageDialog } from '../messages/message-dialog.js';
 import { SidePanelHeader } from './side-head.js';
 
@@ -42,26 +42,26 @@ function useMessages(edge: readonly [string, string], isFrozen: () => boolean): 
  */
 export function LinkPanel({ link, close }: { readonly link: string; readonly close: () => void }) {
   const [a = '', b = ''] = link.split('|');
-  const kind = useSignal('');
-  const linkedFilter = route.value.query.get('filter');
+  const filterText = useSignal('');
+  const urlFilter = route.value.query.get('filter');
   useEffect(() => {
-    if (linkedFilter === null) return;
-    kind.value = linkedFilter;
+    if (urlFilter === null) return;
+    filterText.value = urlFilter;
     // Remove the filter from the URL, so that it does not apply to the next panel that opens.
     setQuery({ filter: undefined });
-  }, [linkedFilter]);
+  }, [urlFilter]);
   const isPaused = useSignal(false);
-  const opened = useSignal<ListedMessage | undefined>(undefined);
+  const selectedMessage = useSignal<ListedMessage | undefined>(undefined);
   const listRef = useRef<HTMLUListElement>(null);
   // The rows stop updating while hovered, so that a click hits the intended one.
   const records = useMessages(
     [a, b],
     () =>
       isPaused.peek() ||
-      opened.peek() !== undefined ||
+      selectedMessage.peek() !== undefined ||
       (matchMedia('(hover)').matches && listRef.current?.matches(':hover') === true),
   );
-  const visibleMessages = filterMessages(records, kind.value);
+  const visibleMessages = filterMessages(records, filterText.value);
   return (
     <>
       <SidePanelHeader close={close}>
@@ -81,26 +81,26 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
           type="search"
           placeholder="Filter: binding, web"
           aria-label="Filter messages by kind or key"
-          value={kind.value}
-          onInput={(event) => (kind.value = event.currentTarget.value)}
+          value={filterText.value}
+          onInput={(event) => (filterText.value = event.currentTarget.value)}
         />
-        <Checkbox label="Capture contents, without secrets" isOn={mayCapture.value} onChange={setCaptureAllowed} />
+        <Checkbox label="Capture contents, without secrets" checked={isCaptureAllowed.value} onChange={setCaptureAllowed} />
       </div>
       <ul ref={listRef} class="messages" aria-label={`Messages between ${a} and ${b}`}>
         {visibleMessages.length === 0 ? (
           <li class="muted">{records.length === 0 ? 'There are no messages yet.' : 'No message matches.'}</li>
         ) : null}
         {visibleMessages.map((record) => (
-          <Message key={record.id} record={record} ends={[a, b]} onOpen={() => (opened.value = record)} />
+          <MessageRow key={record.id} record={record} ends={[a, b]} onOpen={() => (selectedMessage.value = record)} />
         ))}
       </ul>
       {b === '*' ? null : <LinkFaults a={a} b={b} />}
-      {opened.value && <MessageDialog messageRef={opened.value} close={() => (opened.value = undefined)} />}
+      {selectedMessage.value && <MessageDialog messageRef={selectedMessage.value} close={() => (selectedMessage.value = undefined)} />}
     </>
   );
 }
 
-function Message(props: {
+function MessageRow(props: {
   readonly record: ListedMessage;
   readonly ends: readonly [string, string];
   readonly onOpen: () => void;
@@ -166,7 +166,7 @@ function LinkFaults({ a, b }: { readonly a: string; readonly b: string }) {
             type="button"
             key={title}
             class="button button-danger button-small"
-            onClick={() => void inject({ kind: 'link', from, to, ...fault }, `${title} ${from} → ${to}`)}
+            onClick={() => void injectFault({ kind: 'link', from, to, ...fault }, `${title} ${from} → ${to}`)}
           >
             {title}
           </button>

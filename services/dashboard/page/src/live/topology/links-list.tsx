@@ -12,7 +12,7 @@ export function LinksList(props: {
   readonly close: () => void;
 }) {
   const { links, select, close } = props;
-  const most = Math.max(1, ...links.map(({ perSecond }) => perSecond));
+  const highestRate = Math.max(1, ...links.map(({ perSecond }) => perSecond));
   return (
     <>
       <SidePanelHeader close={close}>
@@ -29,7 +29,7 @@ export function LinksList(props: {
                 </span>
               </span>
               <span class="number">{rateText(perSecond)}</span>
-              <span class="links-bar" style={{ width: `${(100 * perSecond) / most}%` }} aria-hidden="true" />
+              <span class="links-bar" style={{ width: `${(100 * perSecond) / highestRate}%` }} aria-hidden="true" />
             </button>
           </li>
         ))}

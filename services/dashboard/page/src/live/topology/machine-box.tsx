@@ -4,7 +4,7 @@ import type { Chart } from '../../model/chart.js';
 import { pluralize } from '../../model/format.js';
 import { otherNodes } from '../../model/layout.js';
 import { type Machine, noMachine } from '../../model/machine-layout.js';
-import { type NodeCard, nodeFacts, taintText } from '../../objects/model/nodes.js';
+import { type NodeCard, describeNode, taintText } from '../../objects/model/nodes.js';
 import { objectLink } from '../../objects/places.js';
 import { boxStyle } from './box-style.js';
 import type { BoxContents } from './placement.js';
@@ -18,22 +18,22 @@ import { highlightClass } from './scene.js';
 export function MachineBox(props: {
   readonly box: Machine;
   readonly chart: Chart;
-  readonly load: BoxContents | undefined;
+  readonly contents: BoxContents | undefined;
   readonly placeholder: string | undefined;
-  readonly kubelet: Card['look'];
+  readonly kubeletState: Card['variant'];
   /**
    * Whether the machine is a Docker container. If so, the header shows the container name, such as machine-1.
    */
   readonly isContainer: boolean;
   /** The node's kubelet is not a component of kubelab, so the box has no cards. */
-  readonly isForeign: boolean;
+  readonly hasExternalKubelet: boolean;
 }) {
-  const { box, chart, load, placeholder, kubelet, isContainer, isForeign } = props;
-  const { nodes = [], pods = [] } = load ?? {};
-  const isShared = box.name === otherNodes;
-  const lostNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
-  const isLost = nodes.length > 0 && lostNodes.length === nodes.length;
-  const isStatusStale = !isShared && !isLost && (kubelet === 'down' || kubelet === 'silent');
+  const { box, chart, contents, placeholder, kubeletState, isContainer, hasExternalKubelet } = props;
+  const { nodes = [], pods = [] } = contents ?? {};
+  const isOtherNodesBox = box.name === otherNodes;
+  const notReadyNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
+  const isNotReady = nodes.length > 0 && notReadyNodes.length === nodes.length;
+  const isStatusStale = !isOtherNodesBox && !isNotReady && (kubeletState === 'down' || kubeletState === 'silent');
   const drawnPods = useMemo(
     () =>
       [...chart.pods.values()]
@@ -42,9 +42,9 @@ export function MachineBox(props: {
           <Pod
             key={pod.uid}
             pod={pod}
-            look={band.look}
+            variant={band.look}
             box={{ x: x - box.x, y: y - box.y, ...band.pod }}
-            isLost={lostNodes.includes(pod.node)}
+            isNodeNotReady={notReadyNodes.includes(pod.node)}
             isUnconfirmed={isStatusStale}
           />
         )),
@@ -57,25 +57,25 @@ export function MachineBox(props: {
       </div>
     );
   const highlight = highlightClass(['nodes', `node/${box.name}`]);
-  const status = isShared ? `${nodes.length - lostNodes.length} of ${nodes.length} Ready` : nodes[0]?.status;
-  const tone = lostNodes.length > 0 ? 'bad' : isStatusStale || nodes[0]?.unschedulable ? 'warn' : 'good';
+  const status = isOtherNodesBox ? `${nodes.length - notReadyNodes.length} of ${nodes.length} Ready` : nodes[0]?.status;
+  const tone = notReadyNodes.length > 0 ? 'bad' : isStatusStale || nodes[0]?.unschedulable ? 'warn' : 'good';
   return (
     <section
-      class={`machine ${highlight} ${isLost ? 'machine-lost' : isStatusStale ? 'machine-unnoticed' : ''}`}
+      class={`machine ${highlight} ${isNotReady ? 'machine-lost' : isStatusStale ? 'machine-unnoticed' : ''}`}
       style={{ ...boxStyle(box), paddingTop: `${box.cardsHeight}px` }}
       aria-label={box.name}
       data-machine={box.name}
     >
       <header>
-        {load === undefined ? (
+        {contents === undefined ? (
           <strong>{box.name}</strong>
         ) : (
-          <a href={isShared ? '#/nodes' : objectLink({ group: '', resource: 'nodes' }, '', box.name)}>
+          <a href={isOtherNodesBox ? '#/nodes' : objectLink({ group: '', resource: 'nodes' }, '', box.name)}>
             {box.name}
           </a>
         )}
         {nodes.length === 0 ? (
-          load && <span class="badge">unknown</span>
+          contents && <span class="badge">unknown</span>
         ) : (
           <span class={`badge badge-${tone}`}>
             {isStatusStale ? 'still ' : ''}
@@ -84,10 +84,10 @@ export function MachineBox(props: {
         )}
         <span class="muted">
           {isContainer ? box.name.replace('node-', 'machine-') : null}
-          {load === undefined || isContainer || placeholder ? null : pluralize(pods.length, 'pod')}
+          {contents === undefined || isContainer || placeholder ? null : pluralize(pods.length, 'pod')}
         </span>
       </header>
-      {isShared || nodes[0] === undefined ? null : <NodeFacts node={nodes[0]} isForeign={isForeign} />}
+      {isOtherNodesBox || nodes[0] === undefined ? null : <NodeFacts node={nodes[0]} hasExternalKubelet={hasExternalKubelet} />}
       {placeholder === undefined ? drawnPods : <p class="muted machine-placeholder">{placeholder}</p>}
     </section>
   );
@@ -96,9 +96,9 @@ export function MachineBox(props: {
 /**
  * The node's zone, size and taints. Omits the unschedulable taint, because the status badge already shows it.
  */
-function NodeFacts({ node, isForeign }: { readonly node: NodeCard; readonly isForeign: boolean }) {
+function NodeFacts({ node, hasExternalKubelet }: { readonly node: NodeCard; readonly hasExternalKubelet: boolean }) {
   const taints = node.taints.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable').map(taintText);
-  const facts = [...(isForeign ? ['external kubelet'] : []), nodeFacts(node)].filter(Boolean).join(' · ');
+  const facts = [...(hasExternalKubelet ? ['external kubelet'] : []), describeNode(node)].filter(Boolean).join(' · ');
   return (
     <p
       class="machine-facts"

@@ -17,7 +17,7 @@ export function ComponentCard(props: {
     <li style={boxStyle(position)}>
       <button
         type="button"
-        class={`node node-${card.look} ${card.leads ? 'node-leads' : ''} ${highlightClass(partsOfComponent(position.name))}`}
+        class={`node node-${card.variant} ${card.isLeader ? 'node-leads' : ''} ${highlightClass(partsOfComponent(position.name))}`}
         aria-pressed={selected}
         data-component={position.name}
         title={position.name}

@@ -36,7 +36,7 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
               <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{pluralize(nodePods.length, 'pod')}</a>
             </p>
             {nodePods.slice(0, podsMax).map((pod) => (
-              <Pod key={pod.uid} pod={pod} look="wide" isLost={!ready} isUnconfirmed={isDown(name)} />
+              <Pod key={pod.uid} pod={pod} variant="wide" isNodeNotReady={!ready} isUnconfirmed={isDown(name)} />
             ))}
           </li>
         );

@@ -5,10 +5,10 @@ import type { ComponentType } from 'preact';
  * Returns a component whose code is loaded when it is first shown. The component renders nothing until its
  * code has loaded.
  */
-export function onDemand<Props extends object>(
+export function lazyComponent<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
 ): ComponentType<Props> {
-  const loaded = signal<ComponentType<Props>>(() => null);
+  const loadedComponent = signal<ComponentType<Props>>(() => null);
   const LoadFailure = () => (
     <p class="load-failure" role="alert">
       Part of the dashboard could not be loaded. Reload the page.
@@ -18,11 +18,11 @@ export function onDemand<Props extends object>(
   return (props: Props) => {
     if (!isRequested)
       load().then(
-        (component) => (loaded.value = component),
-        () => (loaded.value = LoadFailure),
+        (component) => (loadedComponent.value = component),
+        () => (loadedComponent.value = LoadFailure),
       );
     isRequested = true;
-    const Component = loaded.value;
+    const Component = loadedComponent.value;
     return <Component {...props} />;
   };
 }

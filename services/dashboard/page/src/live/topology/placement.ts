@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { filterAndLimitRows, ingressCard, type Row, buildRows, serviceCard, sliceCard } from '../../model/application.js';
+import { filterAndLimitRows, toIngressCard, type Row, buildRows, serviceCard, sliceCard } from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoves } from '../../model/pod-places.js';
 import type { Scene } from '../../model/scene.js';
@@ -20,13 +20,13 @@ export interface BoxContents {
  * and pod belongs.
  */
 export interface Placement {
-  loadOf(box: string): BoxContents;
+  contentsOf(box: string): BoxContents;
   boxOf(node: string): string;
   readonly show: Scene['show'];
   readonly rows: readonly Row[];
   readonly pods: readonly PodCell[];
   /** There are more rows or pods than the diagram can show. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   readonly hasOtherNodes: boolean;
   /** Nodes that get a separate box although their kubelet is not run by kubelab. */
   readonly foreignNodes: readonly string[];
@@ -55,13 +55,13 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
   const nodes = useMemo(() => nodeFeed?.items.items() ?? [], [nodesVersion]);
   const [replicaSets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
-  const owners = () => [...(replicaSets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
+  const listOwners = () => [...(replicaSets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
   const services = useObjects({ path: '/api/v1/services' }, serviceCard).items;
-  const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, ingressCard).items;
+  const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard).items;
   const slices = useObjects(slicesWithoutSelector, sliceCard).items;
   const tracker = useMemo(() => new PodMoves(), []);
   const moves = useMemo(
-    () => (podsVersion === 0 ? [] : tracker.look(pods, clusterNowMs(), owners())),
+    () => (podsVersion === 0 ? [] : tracker.update(pods, clusterNowMs(), listOwners())),
     [pods],
   );
   useEffect(() => reportMoves(moves), [moves]);
@@ -72,26 +72,26 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   const reason = error === '' ? 'Loading pods…' : 'Pods unknown';
   const placeholder = podsVersion === 0 ? reason : undefined;
   return useMemo(() => {
-    const loads = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
+    const contentsByBox = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
     const foreignNodes = foreignNodesOf(nodes, componentNames);
     const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
     const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodes);
-    const loadFor = (node: string) => {
+    const contentsForNode = (node: string) => {
       const box = boxOf(node);
-      const load = loads.get(box) ?? { nodes: [], pods: [] };
-      loads.set(box, load);
-      return load;
+      const contents = contentsByBox.get(box) ?? { nodes: [], pods: [] };
+      contentsByBox.set(box, contents);
+      return contents;
     };
-    for (const node of nodes) loadFor(node.name).nodes.push(node);
-    for (const pod of pods) loadFor(pod.node).pods.push(pod);
+    for (const node of nodes) contentsForNode(node.name).nodes.push(node);
+    for (const pod of pods) contentsForNode(pod.node).pods.push(pod);
     return {
-      loadOf: (box) => loads.get(box) ?? emptyBox,
-      hasOtherNodes: loads.has(otherNodes),
+      contentsOf: (box) => contentsByBox.get(box) ?? emptyBox,
+      hasOtherNodes: contentsByBox.has(otherNodes),
       foreignNodes,
       boxOf,
       show,
       ...filterAndLimitRows(buildRows({ services, ingresses, slices, pods }, show), filter),
-      unscheduled: loads.get('')?.pods ?? [],
+      unscheduled: contentsByBox.get('')?.pods ?? [],
       pods,
       moves,
       error,

@@ -2,7 +2,7 @@ import './plane.css';
 import { parseInstanceName } from '@kubelab/topology';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
-import { type ComponentReport, buildCard, type MemberMoment } from '../../model/cards.js';
+import { type ComponentReport, buildCard, type MemberSnapshot } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
 import type { MessageGroup } from '../../model/kinds.js';
 import { type Layout, runsInContainers } from '../../model/layout.js';
@@ -15,7 +15,7 @@ import { FlowCanvas, type SparkClock } from './flow-canvas.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
 import { ComponentCard } from './node-card.js';
-import { onDemand } from './on-demand.js';
+import { lazyComponent } from './on-demand.js';
 import type { Placement } from './placement.js';
 import { useChart } from './use-chart.js';
 
@@ -23,7 +23,7 @@ interface PlaneProps {
   /** The components. The layout is computed again whenever the identity of this array changes. */
   readonly componentNames: readonly string[];
   readonly states: readonly ComponentReport[];
-  readonly members: readonly MemberMoment[];
+  readonly members: readonly MemberSnapshot[];
   /** Undefined in a recording, which has no nodes and pods. */
   readonly placement: Placement | undefined;
   readonly faults: Parameters<typeof findBrokenLinks>[0];
@@ -41,8 +41,8 @@ const smallScale = 0.8;
 const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
 const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
 
-const Bands = onDemand(async () => (await import('./bands.js')).Bands);
-const PodLinks = onDemand(async () => (await import('./pod-links.js')).PodLinks);
+const Bands = lazyComponent(async () => (await import('./bands.js')).Bands);
+const PodLinks = lazyComponent(async () => (await import('./pod-links.js')).PodLinks);
 
 const isObserver = (name: string) => parseInstanceName(name)?.description.observer === true;
 
@@ -85,7 +85,7 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
   const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
   useEffect(() => {
     const brokenKeys = findBrokenLinks(faults, componentNames);
-    const isAbsent = (name: string) => downNames.split(',').includes(name);
+    const isDown = (name: string) => downNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
     const shouldDraw = ({ key, a, b }: LinkRate) =>
@@ -94,12 +94,12 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
     const busyKeys = new Set(
       links
-        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isAbsent(link.a) && !isAbsent(link.b))
+        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isDown(link.a) && !isDown(link.b))
         .map(({ key }) => key),
     );
     const drawnLinks = [...new Set([...busyKeys, ...planned])].map((key) => ({
       key,
-      look: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
+      style: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
     }));
     flowCanvas.current?.show(drawnLinks, { selected, hiddenGroups });
   }, [links, selected, hiddenGroups, faults, planned, downNames]);
@@ -159,11 +159,11 @@ export function Plane(props: PlaneProps) {
               key={box.name}
               box={box}
               chart={chart}
-              load={placement?.loadOf(box.name)}
+              contents={placement?.contentsOf(box.name)}
               placeholder={placement?.placeholder}
-              kubelet={getCard(box.name).look}
+              kubeletState={getCard(box.name).variant}
               isContainer={runsInContainers(componentNames) && componentNames.includes(box.name)}
-              isForeign={placement?.foreignNodes.includes(box.name) ?? false}
+              hasExternalKubelet={placement?.foreignNodes.includes(box.name) ?? false}
             />
           ))}
         </div>

@@ -7,7 +7,7 @@ const arcHeight = 26;
 const staggerMs = 140;
 /** The maximum number of simultaneous animations. Further replacement pods appear without animation. */
 const animationsMax = 40;
-const markMs = 4_000;
+const highlightMs = 4_000;
 
 /**
  * Animates each replacement pod from the position of the lost pod to its new position. A copy of the element
@@ -24,7 +24,7 @@ export function animatePodMoves(root: HTMLElement, moves: readonly PodMove[]): v
       findByAttribute('data-pod', from.uid) ?? findByAttribute('data-machine', from.node) ?? findByAttribute('data-machine', otherNodes);
     if (target === null || origin === null) return;
     target.dataset.replaces = from.name;
-    setTimeout(() => delete target.dataset.replaces, markMs + (reducedMotion ? 0 : animationMs));
+    setTimeout(() => delete target.dataset.replaces, highlightMs + (reducedMotion ? 0 : animationMs));
     if (!reducedMotion)
       animateMove(root, { origin, target, label: to.workload, delayMs: Math.min(index, 10) * staggerMs });
   });

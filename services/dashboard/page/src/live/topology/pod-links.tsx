@@ -1,5 +1,5 @@
 import './pod-links.css';
-import { labelMatcher } from '@kubelab/api/label-selector';
+import { createLabelMatcher } from '@kubelab/api/label-selector';
 import { activePodCuts } from '@kubelab/chaos';
 import { flowText, podFlows } from '@kubelab/history/pod-flows';
 import { type SocketsResponse, socketSampleMs } from '@kubelab/history/sockets';
@@ -20,7 +20,7 @@ import { connectionFailures } from '../connections.js';
 import { flowsError, observedFlows, podProblems } from './pod-traffic-state.js';
 
 /** If there are more links than this, only broken links get a label. */
-const labelledMax = 16;
+const labelledLinksMax = 16;
 /**
  * How long a report of a stalled connection is valid. Reports must expire, because a crashed kube-proxy never
  * reports that a stall has ended.
@@ -38,7 +38,7 @@ export function PodLinks(props: {
   useEffect(pollFlows, []);
   const flows = observedFlows.value;
   const networkFaults = useMemo(
-    () => activePodCuts(activeFaults.value, pods, labelMatcher),
+    () => activePodCuts(activeFaults.value, pods, createLabelMatcher),
     [activeFaults.value, pods],
   );
   const links = useMemo(() => podLinksOf(flows, networkFaults, chart), [flows, networkFaults, chart]);
@@ -48,8 +48,8 @@ export function PodLinks(props: {
     if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
       podProblems.value = problems;
   }, [flows, networkFaults]);
-  const labelled = links.filter(
-    (link) => isBroken(link) || (link.state === 'busy' && links.length <= labelledMax),
+  const labelledLinks = links.filter(
+    (link) => isBroken(link) || (link.state === 'busy' && links.length <= labelledLinksMax),
   );
   return (
     <>
@@ -64,7 +64,7 @@ export function PodLinks(props: {
           </g>
         ))}
       </svg>
-      {labelled.toReversed().map((link) => (
+      {labelledLinks.toReversed().map((link) => (
         <button
           type="button"
           key={link.key}

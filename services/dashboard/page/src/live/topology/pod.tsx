@@ -12,16 +12,16 @@ import { highlightClass } from './scene.js';
 /** A link to a pod, with the colour of its state. */
 export function Pod(props: {
   readonly pod: PodCell;
-  readonly look: PodLook;
+  readonly variant: PodLook;
   readonly box?: Box;
   /** The pod's node is NotReady, so the pod's state is unknown. */
-  readonly isLost: boolean;
+  readonly isNodeNotReady: boolean;
   /** The pod's kubelet does not respond, although the API still lists the node as Ready. */
   readonly isUnconfirmed?: boolean;
 }) {
-  const { pod, look, box, isLost } = props;
+  const { pod, variant, box, isNodeNotReady } = props;
   const { uid, namespace, name, status, tone, restarts } = pod;
-  const isUnknown = isLost && tone !== 'deleting' && tone !== 'done';
+  const isUnknown = isNodeNotReady && tone !== 'deleting' && tone !== 'done';
   const statusText = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
   const problem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
@@ -31,22 +31,22 @@ export function Pod(props: {
   const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
     <a
-      class={`pod pod-${isUnknown ? 'lost' : (problem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${look} ${highlightClass(partsOfPod(pod))}`}
+      class={`pod pod-${isUnknown ? 'lost' : (problem?.tone ?? (isUnconfirmed ? 'unconfirmed' : tone))} pod-${variant} ${highlightClass(partsOfPod(pod))}`}
       style={box && boxStyle(box)}
       href={podLink(namespace, name)}
       title={`${name}: ${state}`}
       aria-label={`${name}: ${state}`}
       data-pod={uid}
     >
-      {look === 'small' ? null : (
+      {variant === 'small' ? null : (
         <span class="pod-name">
-          {look === 'named' && name.length > 6 ? null : <span>{name.slice(0, -nameSuffix.length)}</span>}
+          {variant === 'named' && name.length > 6 ? null : <span>{name.slice(0, -nameSuffix.length)}</span>}
           {nameSuffix}
         </span>
       )}
-      {look === 'line' ? <span class="pod-state">{state}</span> : null}
-      {look === 'full' || look === 'containers' ? <span class="pod-state">Pod · {state}</span> : null}
-      {(look === 'containers' ? pod.containers : []).map((container) => (
+      {variant === 'line' ? <span class="pod-state">{state}</span> : null}
+      {variant === 'full' || variant === 'containers' ? <span class="pod-state">Pod · {state}</span> : null}
+      {(variant === 'containers' ? pod.containers : []).map((container) => (
         <span key={container.name} class={`pod-container ${highlightClass(['containers'])}`}>
           <strong>Container {container.name}</strong>
           <span>image {container.image}</span>

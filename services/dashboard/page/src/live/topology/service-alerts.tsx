@@ -10,20 +10,20 @@ const alertsMax = 2;
  * shows a `kubelab why` command.
  */
 export function ServiceAlerts({ incidents }: { readonly incidents: readonly IncidentSummary[] }) {
-  const incidentOf = (service: string) =>
+  const findIncident = (service: string) =>
     incidents.findLast(
       ({ state, subjects, effect }) =>
         state === 'ongoing' &&
         (subjects.includes(`service/${service}`) ||
           effect?.services.some((candidate) => candidate.service === service)),
     );
-  const services = emptyServices.value.toSorted((a, b) => (incidentOf(b)?.id ?? 0) - (incidentOf(a)?.id ?? 0));
+  const services = emptyServices.value.toSorted((a, b) => (findIncident(b)?.id ?? 0) - (findIncident(a)?.id ?? 0));
   if (services.length === 0) return null;
   return (
     <ul class="service-alerts" aria-label="Services without endpoints">
       {services.slice(0, alertsMax).map((service) => {
         const [namespace = '', name = ''] = service.split('/');
-        const incident = incidentOf(service);
+        const incident = findIncident(service);
         return (
           <li key={service}>
             <a href={objectLink({ group: '', resource: 'services' }, namespace, name)}>Service {service}</a>{' '}

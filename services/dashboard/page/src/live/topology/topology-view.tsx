@@ -18,7 +18,7 @@ import { connections } from '../connections.js';
 import { components, onFlow } from '../live.js';
 import { raftChanges, raftHistory } from '../raft/history.js';
 import { ActivityStrip } from './happenings-strip.js';
-import { onDemand } from './on-demand.js';
+import { lazyComponent } from './on-demand.js';
 import { type Placement, usePlacement } from './placement.js';
 import { Plane } from './plane.js';
 import { Pod } from './pod.js';
@@ -33,10 +33,10 @@ const allLinksSelection = 'links';
 /** With this many rows, the view offers to filter them. */
 const filterRowsMin = 8;
 const applicationParts = ['pods', 'services', 'ingresses', 'kubelet', 'kube-proxy', 'load-balancer'];
-const Details = onDemand(async () => (await import('./details.js')).DetailsPanel);
-const ElectionDiagram = onDemand(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
-const NodeSummary = onDemand(async () => (await import('./node-summary.js')).NodeSummary);
-const ConnectionsStrip = onDemand(async () => (await import('./connections-strip.js')).ConnectionsStrip);
+const Details = lazyComponent(async () => (await import('./details.js')).DetailsPanel);
+const ElectionDiagram = lazyComponent(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
+const NodeSummary = lazyComponent(async () => (await import('./node-summary.js')).NodeSummary);
+const ConnectionsStrip = lazyComponent(async () => (await import('./connections-strip.js')).ConnectionsStrip);
 /** The message rate of each link. This is module state, so that it survives a switch to another view. */
 let rates = new Rates();
 onRewind(() => {
@@ -55,17 +55,17 @@ export default function TopologyView() {
   const hiddenGroups = useSignal<ReadonlySet<MessageGroup>>(new Set());
   useEffect(subscribeToChaos, []);
   useCapture();
-  const joined = useComputed(() => components.value.map(({ name }) => name).join()).value;
-  const componentNames = useMemo(() => (joined === '' ? [] : joined.split(',')), [joined]);
+  const joinedNames = useComputed(() => components.value.map(({ name }) => name).join()).value;
+  const componentNames = useMemo(() => (joinedNames === '' ? [] : joinedNames.split(',')), [joinedNames]);
   const links = useLinks(componentNames);
   const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChanges.value]);
   const { query } = route.value;
   const guideParts = scene.value.show;
   const show = guideParts ?? (query.get('show') === 'application' ? applicationParts : undefined);
   const placement = usePlacement(componentNames, show, guideParts ? '' : (query.get('filter') ?? ''));
-  const main = useRef<HTMLDivElement>(null);
+  const mainRef = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    if (main.current !== null) animatePodMoves(main.current, placement.moves);
+    if (mainRef.current !== null) animatePodMoves(mainRef.current, placement.moves);
   }, [placement.moves]);
   const selected = query.get('select') ?? '';
   const select = (selection: string) => setQuery({ select: selection === selected ? undefined : selection });
@@ -97,7 +97,7 @@ export default function TopologyView() {
       </header>
       {isPhone.value && !show ? <NodeSummary placement={placement} /> : null}
       <div class="topology-body">
-        <div class="topology-main" ref={main}>
+        <div class="topology-main" ref={mainRef}>
           {componentNames.length === 0 ? (
             <div class="plane card">
               <div class="loading" aria-busy="true" />
@@ -138,10 +138,10 @@ export default function TopologyView() {
 
 /** Returns the links between the drawn components, busiest first, including links without messages so far. */
 function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
-  const measured = useSignal<readonly LinkRate[]>(rates.list(clusterNowMs()));
+  const measuredLinks = useSignal<readonly LinkRate[]>(rates.list(clusterNowMs()));
   useEffect(() => {
     const timer = setInterval(() => {
-      measured.value = rates.list(clusterNowMs());
+      measuredLinks.value = rates.list(clusterNowMs());
     }, ratesMs);
     return () => clearInterval(timer);
   }, []);
@@ -149,7 +149,7 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
     const drawnNames = new Set([clientName, ...componentNames]);
-    const used = measured.value.filter(({ a, b }) => drawnNames.has(a) && drawnNames.has(b));
+    const used = measuredLinks.value.filter(({ a, b }) => drawnNames.has(a) && drawnNames.has(b));
     const usedKeys = new Set(used.map(({ key }) => key));
     const unused = [...planned]
       .filter((key) => !usedKeys.has(key))
@@ -158,7 +158,7 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
         return { key, a, b, perSecond: 0, bytesPerSecond: 0 };
       });
     return [...used, ...unused];
-  }, [measured.value, planned]);
+  }, [measuredLinks.value, planned]);
 }
 
 function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
@@ -175,7 +175,7 @@ function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
     <section class="unscheduled card" aria-label="Pods without a node">
       <strong>Waiting for a node</strong>
       {pods.slice(0, unscheduledMax).map((pod) => (
-        <Pod key={pod.uid} pod={pod} look="wide" isLost={false} />
+        <Pod key={pod.uid} pod={pod} variant="wide" isNodeNotReady={false} />
       ))}
       {pods.length > unscheduledMax ? (
         <a href="#/objects/pods">and {pods.length - unscheduledMax} more</a>
@@ -185,7 +185,7 @@ function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
 }
 
 /** Lets the user hide the control plane, and filter the rows by name. */
-function DiagramFilters({ placement: { show, rows, isCut } }: { readonly placement: Placement }) {
+function DiagramFilters({ placement: { show, rows, isTruncated } }: { readonly placement: Placement }) {
   const filter = route.value.query.get('filter') ?? '';
   return (
     <>
@@ -197,7 +197,7 @@ function DiagramFilters({ placement: { show, rows, isCut } }: { readonly placeme
           Application
         </button>
       </fieldset>
-      {rows.length < filterRowsMin && filter === '' && !isCut ? null : (
+      {rows.length < filterRowsMin && filter === '' && !isTruncated ? null : (
         <input
           class="input topology-filter"
           type="search"
@@ -207,7 +207,7 @@ function DiagramFilters({ placement: { show, rows, isCut } }: { readonly placeme
           onInput={({ currentTarget }) => setQuery({ filter: currentTarget.value })}
         />
       )}
-      {isCut ? <span class="badge badge-warn">Too many to show all</span> : null}
+      {isTruncated ? <span class="badge badge-warn">Too many to show all</span> : null}
     </>
   );
 }

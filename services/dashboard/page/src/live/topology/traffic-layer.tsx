@@ -7,11 +7,11 @@ import { type ConnectionRoute, connectionRoutes } from '../../model/connection-r
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connections, connectionFailures, newConnections } from '../connections.js';
 import { ConnectionDots } from './connection-dots.js';
-import { findSelectedConnection, isSelectedBy } from './connection-selection.js';
+import { findSelectedConnection, connectionFilterFor } from './connection-selection.js';
 
 /** A line stays for this long after its last connection. The mark of a failure stays longer. */
-const lineMs = 4_000;
-const markMs = 30_000;
+const lineVisibleMs = 4_000;
+const markVisibleMs = 30_000;
 const linesMax = 300;
 const cachedRoutesMax = 2_000;
 
@@ -25,16 +25,16 @@ export function TrafficLayer(props: {
   const ways = useMemo(() => memoizeRoutes(chart), [chart]);
   const openConnection = ({ id }: Connection) => select(`connection/${id}`);
   const dotLayerRef = useRef<HTMLDivElement>(null);
-  const latest = useRef({ ways, selected, open: openConnection });
-  latest.current = { ways, selected, open: openConnection };
+  const latestProps = useRef({ ways, selected, open: openConnection });
+  latestProps.current = { ways, selected, open: openConnection };
   useEffect(() => {
     if (dotLayerRef.current === null) return;
-    const dots = new ConnectionDots(dotLayerRef.current, (connection) => latest.current.open(connection));
+    const dots = new ConnectionDots(dotLayerRef.current, (connection) => latestProps.current.open(connection));
     const stop = newConnections.subscribe((reported) => {
-      const visibleConnections = reported.filter(isSelectedBy(latest.current.selected));
+      const visibleConnections = reported.filter(connectionFilterFor(latestProps.current.selected));
       dots.add(
-        visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markMs),
-        latest.current.ways,
+        visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markVisibleMs),
+        latestProps.current.ways,
       );
     });
     return () => {
@@ -43,20 +43,20 @@ export function TrafficLayer(props: {
     };
   }, [chart.layout.width, chart.layout.visitors?.y]);
   const lines = new Set<ConnectionRoute>();
-  const marks = new Map<string, { x: number; y: number; connection: Connection }>();
+  const failureMarks = new Map<string, { x: number; y: number; connection: Connection }>();
   const nowMs = clusterNowMs();
   const selectedConnection = findSelectedConnection(selected);
-  const marked = new Set(selectedConnection ? [selectedConnection] : connectionFailures.value);
-  for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(isSelectedBy(selected))) {
+  const markedConnections = new Set(selectedConnection ? [selectedConnection] : connectionFailures.value);
+  for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(connectionFilterFor(selected))) {
     const ageMs = selectedConnection ? 0 : nowMs - lastSeenMs(connection);
-    for (const line of ageMs < markMs ? ways(connection) : []) {
-      if (ageMs < lineMs || resultOf(connection) === 'stalled') lines.add(line);
-      if (line.isFailed && marked.has(connection))
-        marks.set(`${line.mark.x},${line.mark.y}`, { connection, ...line.mark });
+    for (const line of ageMs < markVisibleMs ? ways(connection) : []) {
+      if (ageMs < lineVisibleMs || resultOf(connection) === 'stalled') lines.add(line);
+      if (line.isFailed && markedConnections.has(connection))
+        failureMarks.set(`${line.failureMark.x},${line.failureMark.y}`, { connection, ...line.failureMark });
     }
   }
   // Beyond the limit, successful connections are dropped first.
-  const ordered = [...lines].sort((a, b) => Number(b.isFailed) - Number(a.isFailed)).slice(0, linesMax);
+  const sortedLines = [...lines].sort((a, b) => Number(b.isFailed) - Number(a.isFailed)).slice(0, linesMax);
   return (
     <>
       <svg class={`ways ${selectedConnection ? 'ways-chosen' : ''}`} width="1" height="1" aria-hidden="true">
@@ -64,7 +64,7 @@ export function TrafficLayer(props: {
           <path
             key={String(isFailed)}
             class={isFailed ? 'way-failed' : 'way-good'}
-            d={ordered
+            d={sortedLines
               .filter((line) => line.isFailed === isFailed)
               .map(pathOf)
               .join('')}
@@ -72,11 +72,11 @@ export function TrafficLayer(props: {
         ))}
         <path
           class="way-arrowheads"
-          d={ordered.map(({ isFailed, arrowheads }) => (isFailed ? '' : arrowheads)).join('')}
+          d={sortedLines.map(({ isFailed, arrowheads }) => (isFailed ? '' : arrowheads)).join('')}
         />
       </svg>
       <div ref={dotLayerRef} aria-hidden="true" />
-      {[...marks].map(([key, { x, y, connection }]) => (
+      {[...failureMarks].map(([key, { x, y, connection }]) => (
         <button
           type="button"
           key={key}

@@ -6,7 +6,7 @@ import { flattenTree, spanGroupOf, spanSubject, type TraceNode } from '../../mod
 
 const rowsMax = 1_500;
 /** Extends the time axis a little, so that the last bar has room for its label. */
-const labelRoom = 1.25;
+const axisPaddingFactor = 1.25;
 
 interface CausalTreeProps {
   readonly nodes: readonly TraceNode[];
@@ -26,7 +26,7 @@ interface CausalTreeProps {
 export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, selectSpan }: CausalTreeProps) {
   const collapsedIds = useSignal<ReadonlySet<string>>(new Set());
   const rows = flattenTree(nodes, collapsedIds.value);
-  const length = Math.max(1, endMs - startMs) * labelRoom;
+  const axisMs = Math.max(1, endMs - startMs) * axisPaddingFactor;
   const toggle = (id: string) => {
     const updatedIds = new Set(collapsedIds.value);
     if (!updatedIds.delete(id)) updatedIds.add(id);
@@ -37,7 +37,7 @@ export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, select
       <div class="tree-row tree-head" aria-hidden="true">
         <span>Span</span>
         <span>Component</span>
-        <Axis length={length} />
+        <Axis axisMs={axisMs} />
       </div>
       <ul>
         {rows.slice(0, rowsMax).map(({ span, depth, hasChildren }) => (
@@ -68,7 +68,7 @@ export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, select
                   after {durationText(span.startMs - startMs)} →
                 </span>
               ) : (
-                <Bar span={span} startMs={startMs} length={length} />
+                <Bar span={span} startMs={startMs} axisMs={axisMs} />
               )}
             </span>
           </li>
@@ -84,13 +84,13 @@ export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, select
 function Bar({
   span,
   startMs,
-  length,
+  axisMs,
 }: {
   readonly span: SpanRecord;
   readonly startMs: number;
-  readonly length: number;
+  readonly axisMs: number;
 }) {
-  const percent = (ms: number) => `${(100 * ms) / length}%`;
+  const percent = (ms: number) => `${(100 * ms) / axisMs}%`;
   return (
     <>
       <span
@@ -104,11 +104,11 @@ function Bar({
   );
 }
 
-function Axis({ length }: { readonly length: number }) {
+function Axis({ axisMs }: { readonly axisMs: number }) {
   return (
     <span class="tree-axis number">
-      {ticksOf(length / labelRoom).map(({ atMs, text }) => (
-        <span key={atMs} style={{ left: `${(100 * atMs) / length}%` }}>
+      {ticksOf(axisMs / axisPaddingFactor).map(({ atMs, text }) => (
+        <span key={atMs} style={{ left: `${(100 * atMs) / axisMs}%` }}>
           {text}
         </span>
       ))}

@@ -4,7 +4,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { json } from '../../api.js';
+import { requestJson } from '../../api.js';
 import { pluralize, durationText } from '../../model/format.js';
 import { endOfFirstBurst } from '../../model/trace-axis.js';
 import {
@@ -39,11 +39,11 @@ function useTrace(traceId: string) {
   const error = useSignal('');
   useEffect(() => {
     let isUnmounted = false;
-    const load = async () => {
+    const pollTrace = async () => {
       let unchangedPolls = 0;
       while (!isUnmounted && unchangedPolls < unchangedPollsMax) {
         try {
-          const response = await json<TraceResponse>(`/dashboard/traces/${traceId}`);
+          const response = await requestJson<TraceResponse>(`/dashboard/traces/${traceId}`);
           unchangedPolls = response.spans.length === (trace.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
           // Show an empty trace only from the second poll on, because its spans may still be arriving.
           if (unchangedPolls === 0 || (trace.value === undefined && unchangedPolls > 1)) trace.value = response;
@@ -55,7 +55,7 @@ function useTrace(traceId: string) {
         await new Promise((resolve) => setTimeout(resolve, refreshMs));
       }
     };
-    void load();
+    void pollTrace();
     return () => {
       isUnmounted = true;
     };
@@ -86,17 +86,17 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const selectedSpan = useSignal<SpanRecord | undefined>(undefined);
   const { query } = route.value;
   const isSequence = query.get('tab') === 'sequence';
-  const level = detailLevels.find(({ id }) => id === query.get('show')) ?? detailLevels[0];
+  const detailLevel = detailLevels.find(({ id }) => id === query.get('show')) ?? detailLevels[0];
   const spans = trace.value?.spans ?? [];
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const endMs = endOfFirstBurst(spans);
-  const laterSpans = spans.filter((span) => span.startMs > endMs).length;
-  const joined = [...(trace.value?.roots ?? []), ...(trace.value?.orphans ?? [])];
-  const nodes = level?.selectNodes(joined) ?? [];
+  const laterSpanCount = spans.filter((span) => span.startMs > endMs).length;
+  const topLevelNodes = [...(trace.value?.roots ?? []), ...(trace.value?.orphans ?? [])];
+  const nodes = detailLevel?.selectNodes(topLevelNodes) ?? [];
   const selectSpan = (span: SpanRecord) => (selectedSpan.value = span);
   return (
     <>
-      <TraceHeader traceId={traceId} firstSpan={joined[0]?.span}>
+      <TraceHeader traceId={traceId} firstSpan={topLevelNodes[0]?.span}>
         {spans.length === 0 ? null : (
           <>
             <span class="badge number">{durationText(endMs - startMs)}</span>
@@ -105,7 +105,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
             </span>
             <span class="badge number">
               {pluralize(spans.length, 'span')}
-              {laterSpans === 0 ? '' : `, ${laterSpans} of them later`}
+              {laterSpanCount === 0 ? '' : `, ${laterSpanCount} of them later`}
             </span>
           </>
         )}
@@ -123,13 +123,13 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
         <SegmentedControl
           label="How much is shown"
           options={detailLevels}
-          selectedId={level?.id ?? ''}
+          selectedId={detailLevel?.id ?? ''}
           onSelect={(show) => setQuery({ show })}
         />
         <span class="spacer" />
         <ul class="legend" aria-label="Colours">
           {Object.entries(spanGroups).map(([group, title]) =>
-            group === 'raft' && level?.id !== 'all' ? null : (
+            group === 'raft' && detailLevel?.id !== 'all' ? null : (
               <li key={group}>
                 <span class={`swatch swatch-${group}`} aria-hidden="true" />
                 {title}
@@ -156,7 +156,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
           ) : (
             <CausalTree
               nodes={nodes}
-              indent={level?.id === 'path' ? 5 : 14}
+              indent={detailLevel?.id === 'path' ? 5 : 14}
               startMs={startMs}
               endMs={endMs}
               selectedSpan={selectedSpan.value}
@@ -246,7 +246,7 @@ function SpanDetail(props: {
 }) {
   const { span, startMs, close } = props;
   const path = span.attributes['url.path'] ?? span.attributes['kubelab.store.key'];
-  const messages = new URLSearchParams({ select: `${span.instance}|*`, filter: String(path) });
+  const messagesQuery = new URLSearchParams({ select: `${span.instance}|*`, filter: String(path) });
   return (
     <aside class="card span-detail" aria-label="Span">
       <div class="side-head">
@@ -262,7 +262,7 @@ function SpanDetail(props: {
       </div>
       {path === undefined ? null : (
         <p class="side-text">
-          <a href={`#/?${messages}`}>Related messages</a>
+          <a href={`#/?${messagesQuery}`}>Related messages</a>
         </p>
       )}
       <dl class="facts span-facts">

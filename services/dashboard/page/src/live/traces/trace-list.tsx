@@ -8,7 +8,7 @@ import { groupTraces } from '../../model/folding.js';
 import { durationText } from '../../model/format.js';
 import { messageGroupOf } from '../../model/kinds.js';
 import { objectOfPath } from '../../model/trace-layout.js';
-import { momentText } from '../../objects/model/history.js';
+import { formatDateTime } from '../../objects/model/history.js';
 import { navigate, link, route, setQuery } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
@@ -52,12 +52,12 @@ export function TraceList() {
         <CollapsibleFilters values={[onlyFailures, routine.value, search]}>
           <Checkbox
             label="Only failures"
-            isOn={onlyFailures}
+            checked={onlyFailures}
             onChange={(isOn) => setQuery({ failed: isOn ? '1' : undefined })}
           />
           <Checkbox
             label="Show reads and heartbeats"
-            isOn={routine.value}
+            checked={routine.value}
             onChange={(isOn) => (routine.value = isOn)}
           />
           <input
@@ -167,7 +167,7 @@ function TraceRow({
   const isRefused = request !== undefined && request.code >= 400;
   return (
     <tr>
-      <td class="trace-time">{momentText(trace.startMs, clusterNowMs())}</td>
+      <td class="trace-time">{formatDateTime(trace.startMs, clusterNowMs())}</td>
       <td class="trace-what">
         {isRefused || trace.error !== undefined ? (
           <span class="badge badge-bad" title={trace.error}>

@@ -37,12 +37,12 @@ export function logsLink(state: LogViewState): string {
  * kind clears the other.
  */
 export function applyViewChanges(state: LogViewState, changes: LogViewState): LogViewState {
-  const noPods = Object.fromEntries(podFields.map((name) => [name, undefined]));
+  const clearedPodFields = Object.fromEntries(podFields.map((name) => [name, undefined]));
   if (changes.component || changes.of === 'components')
-    return { ...state, ...noPods, of: undefined, ...changes };
+    return { ...state, ...clearedPodFields, of: undefined, ...changes };
   if (changes.of === 'pods' || podFields.some((name) => changes[name]))
     return { ...state, component: undefined, of: undefined, ...changes };
-  if ('of' in changes) return { ...state, ...noPods, component: undefined, ...changes };
+  if ('of' in changes) return { ...state, ...clearedPodFields, component: undefined, ...changes };
   return { ...state, ...changes };
 }
 
@@ -52,15 +52,15 @@ export function kindOfSources(filter: LogFilter): LogFilter['of'] {
   return podFields.some((name) => filter[name] !== undefined) ? 'pods' : filter.of;
 }
 
-const ignoreCase = '(?i)';
+const ignoreCaseFlag = '(?i)';
 
 /** Returns the regular expression that finds a text, ignoring case. */
 export function toSearchPattern(text: string): string {
-  return text === '' ? '' : `${ignoreCase}${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`;
+  return text === '' ? '' : `${ignoreCaseFlag}${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`;
 }
 
 /** The reverse of `toSearchPattern`. Returns undefined for other regular expressions. */
 export function plainTextOf(grep = ''): string | undefined {
-  const text = grep.slice(ignoreCase.length).replace(/\\(.)/gs, '$1');
+  const text = grep.slice(ignoreCaseFlag.length).replace(/\\(.)/gs, '$1');
   return toSearchPattern(text) === grep ? text : undefined;
 }

@@ -39,14 +39,14 @@ export class LogReader {
       return (await this.#queryLogs({ ...period, limit: 1, buckets: targetBucketCount })).histogram;
     };
     const firstLineAtMs = this.log?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
-    const isGuessed = sinceMs === undefined && this.log?.hasOlder === true;
+    const isStartEstimated = sinceMs === undefined && this.log?.hasOlder === true;
     let histogram = await countSince(
-      sinceMs ?? (isGuessed ? Math.min(firstLineAtMs, untilMs - defaultHistogramSpanMs) : firstLineAtMs),
+      sinceMs ?? (isStartEstimated ? Math.min(firstLineAtMs, untilMs - defaultHistogramSpanMs) : firstLineAtMs),
     );
     // If the estimated start leaves more than a third of the buckets empty, query again from the first
     // non-empty bucket.
     const leadingEmptyBuckets = histogram?.counts.findIndex((count) => count > 0) ?? 0;
-    if (isGuessed && histogram !== undefined && leadingEmptyBuckets > targetBucketCount / 3)
+    if (isStartEstimated && histogram !== undefined && leadingEmptyBuckets > targetBucketCount / 3)
       histogram = await countSince(histogram.fromMs + leadingEmptyBuckets * histogram.bucketMs);
     this.histogram = histogram;
     this.#countedUntilMs = untilMs;

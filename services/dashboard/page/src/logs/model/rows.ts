@@ -9,17 +9,17 @@ import { stripAnsiCodes } from '../../objects/model/log-lines.js';
  * limit, new rows evict the oldest rows.
  */
 export class LogRows {
-  readonly #max: number;
+  readonly #rowsMax: number;
   readonly #seenGaps = new SeenGaps();
   #rows: readonly LogEntry[] = [];
   #firstNumber = 0;
   /** Gaps that precede the first line. They are held back until older lines are loaded. */
   #earlierGaps: readonly Gap[] = [];
-  #older: string | undefined;
+  #cursor: string | undefined;
   #hasEvictedRows = false;
 
-  constructor(max: number, firstResponse: LogResponse) {
-    this.#max = max;
+  constructor(rowsMax: number, firstResponse: LogResponse) {
+    this.#rowsMax = rowsMax;
     this.addOlder(firstResponse);
   }
 
@@ -33,7 +33,7 @@ export class LogRows {
   }
 
   get hasOlder(): boolean {
-    return this.#older !== undefined || this.#hasEvictedRows;
+    return this.#cursor !== undefined || this.#hasEvictedRows;
   }
 
   /**
@@ -41,7 +41,7 @@ export class LogRows {
    * reached.
    */
   get olderCursor(): string | undefined {
-    return this.#hasEvictedRows || this.#rows.length >= this.#max ? undefined : this.#older;
+    return this.#hasEvictedRows || this.#rows.length >= this.#rowsMax ? undefined : this.#cursor;
   }
 
   get firstLineMs(): number | undefined {
@@ -58,14 +58,14 @@ export class LogRows {
     this.#earlierGaps = unshown.filter(({ timeMs }) => timeMs < fromMs);
     this.#rows = [...newRows, ...this.#rows];
     this.#firstNumber -= newRows.length;
-    this.#older = older;
+    this.#cursor = older;
   }
 
   /** Returns whether there are new rows. */
   addNewer({ lines, gaps }: LogResponse): boolean {
     const newRows = withGaps(lines, this.#seenGaps.add(gaps));
     if (newRows.length === 0) return false;
-    const droppedCount = Math.max(0, this.#rows.length + newRows.length - this.#max);
+    const droppedCount = Math.max(0, this.#rows.length + newRows.length - this.#rowsMax);
     this.#rows = [...this.#rows, ...newRows].slice(droppedCount);
     this.#firstNumber += droppedCount;
     this.#hasEvictedRows ||= droppedCount > 0;

@@ -7,11 +7,11 @@ import type {
   ObjectLocation,
 } from '@kubelab/history/changes';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, json } from '../../api.js';
+import { ApiError, requestJson } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { queryHistory } from '../../past.js';
 import { Notice } from '../../ui/notice.js';
-import { authorOf, changeKey, formatObjectYaml, momentText } from '../model/history.js';
+import { authorOf, changeKey, formatObjectYaml, formatDateTime } from '../model/history.js';
 import { Age, ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../places.js';
 import { DiffText, YamlText } from '../text-views.js';
@@ -38,7 +38,7 @@ async function stateAt(
   const recorded = await queryHistory<ObjectAtRevision>('object', body, signal);
   if (isExact ? recorded.modRevision === revision : recorded.change !== undefined) return recorded;
   try {
-    const stored = await json<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
+    const stored = await requestJson<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
     return isExact && stored.modRevision !== revision ? undefined : stored;
   } catch (error) {
     if (error instanceof ApiError) return undefined;
@@ -99,7 +99,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
             </span>
           </span>
           <span class="muted number">
-            {momentText(timeMs, clusterNowMs())}, <Age since={timeMs} /> ago
+            {formatDateTime(timeMs, clusterNowMs())}, <Age since={timeMs} /> ago
           </span>
           <TraceLink change={change} />
           <span class="spacer" />

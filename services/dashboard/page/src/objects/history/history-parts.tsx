@@ -5,7 +5,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { pluralize } from '../../model/format.js';
 import { link } from '../../router.js';
-import { authorOf, buildBars, changeKey, buildChangeRows, momentText } from '../model/history.js';
+import { authorOf, buildBars, changeKey, buildChangeRows, formatDateTime } from '../model/history.js';
 
 const barCount = 80;
 /** The number of rows drawn before and after the selected one. */
@@ -15,14 +15,14 @@ const rowsAround = 60;
 export function Slider(props: {
   readonly changes: readonly Change[];
   readonly index: number;
-  readonly live: boolean;
+  readonly isLive: boolean;
   /** The revision with which the selected revision is compared. */
   readonly pinned: number | undefined;
   readonly onMove: (index: number) => void;
   readonly onPin: () => void;
-  readonly onNow: () => void;
+  readonly onGoLive: () => void;
 }) {
-  const { changes, index, live, pinned, onMove } = props;
+  const { changes, index, isLive, pinned, onMove } = props;
   const change = changes[index];
   const lastIndex = changes.length - 1;
   return (
@@ -73,8 +73,8 @@ export function Slider(props: {
         >
           {pinned === undefined ? 'Compare from here' : 'Stop comparing'}
         </button>
-        <button type="button" class="button button-small" disabled={live} onClick={props.onNow}>
-          {live ? 'Live' : 'Back to now'}
+        <button type="button" class="button button-small" disabled={isLive} onClick={props.onGoLive}>
+          {isLive ? 'Live' : 'Back to now'}
         </button>
       </div>
       <ul class="o-legend" aria-hidden="true">
@@ -102,7 +102,7 @@ function Histogram({
 }) {
   const bars = useMemo(() => buildBars(changes, barCount), [changes]);
   const highestCount = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
-  const timeOf = (index: number) => momentText(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
+  const timeOf = (index: number) => formatDateTime(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
   return (
     <figure>
       <svg
@@ -146,8 +146,8 @@ export function ChangeTable(props: {
   useEffect(() => selectedRow.current?.scrollIntoView({ block: 'nearest' }), [index]);
   const isOneObject = new Set(changes.map(changeKey)).size === 1;
   const allRows = buildChangeRows(changes, index, (group) => isOneObject || group === expandedGroup);
-  const middle = allRows.findIndex((row) => row.index === index);
-  const rows = allRows.slice(Math.max(0, middle - rowsAround), middle + rowsAround + 1);
+  const selectedRowIndex = allRows.findIndex((row) => row.index === index);
+  const rows = allRows.slice(Math.max(0, selectedRowIndex - rowsAround), selectedRowIndex + rowsAround + 1);
   return (
     <div class="card o-changes">
       <table class="table">
@@ -203,7 +203,7 @@ export function ChangeTable(props: {
                 {authorOf(change)}
                 {change.subresource === '' ? '' : ` (${change.subresource})`}
               </td>
-              <td class="number muted">{momentText(change.timeMs, clusterNowMs())}</td>
+              <td class="number muted">{formatDateTime(change.timeMs, clusterNowMs())}</td>
             </tr>
           ))}
         </tbody>

@@ -7,10 +7,10 @@ import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { Notice } from '../../ui/notice.js';
 import { UntilField } from '../../ui/until-field.js';
 import { kinds, useKinds } from '../discovery.js';
-import { indexAt, momentText, searchChanges } from '../model/history.js';
+import { indexAt, formatDateTime, searchChanges } from '../model/history.js';
 import { findKind } from '../model/kinds.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from '../parts.js';
-import { namespaceOf } from '../places.js';
+import { parseNamespaceSegment } from '../places.js';
 import { ChangeDetail, RevisionComparison } from './history-detail.js';
 import { ChangeTable, Slider } from './history-parts.js';
 import { useChanges } from './use-changes.js';
@@ -34,7 +34,7 @@ export default function HistoryView() {
   const isKindUnresolved = objectPath !== '' && kind === undefined;
   const scope: ChangeQuery =
     kind !== undefined && objectPath !== ''
-      ? { group: storedGroup(kind), resource: kind.resource, namespace: namespaceOf(namespaceSegment), name }
+      ? { group: storedGroup(kind), resource: kind.resource, namespace: parseNamespaceSegment(namespaceSegment), name }
       : { ...(namespace === '' ? {} : { namespace }), ...(showsNoisyResources ? {} : { without: noisyResources }) };
   return (
     <div class="o-page">
@@ -69,7 +69,7 @@ export default function HistoryView() {
               <button
                 type="button"
                 class="button button-quiet button-small"
-                onClick={() => setQuery({ object: '', at: '', from: '', ns: namespaceOf(namespaceSegment) })}
+                onClick={() => setQuery({ object: '', at: '', from: '', ns: parseNamespaceSegment(namespaceSegment) })}
               >
                 Show all objects
               </button>
@@ -100,7 +100,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   if (error !== undefined && page === undefined) return <ErrorNotice error={error} subject="The history" />;
   if (page === undefined) return <Spinner subject="the changes" />;
   const changes = searchChanges(page.changes, query.get('q') ?? '');
-  const isNow = scope.untilMs === undefined;
+  const isOpenEnded = scope.untilMs === undefined;
   const coverage = (
     <>
       <HistoryCoverage page={page} />
@@ -114,11 +114,11 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
       <>
         {coverage}
         <Notice title={page.changes.length === 0 ? 'No changes recorded' : 'No loaded change matches'}>
-          {isNow ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
+          {isOpenEnded ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
         </Notice>
       </>
     );
-  const move = (to: number) => {
+  const selectChange = (to: number) => {
     const revisionOf = changes[to]?.revision;
     setQuery({ at: to === changes.length - 1 || revisionOf === undefined ? '' : String(revisionOf) });
   };
@@ -133,14 +133,14 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
       <Slider
         changes={changes}
         index={index}
-        live={requested === 0 && isNow}
+        isLive={requested === 0 && isOpenEnded}
         pinned={pinned || undefined}
-        onMove={move}
-        onNow={() => setQuery({ at: '', until: '' })}
+        onMove={selectChange}
+        onGoLive={() => setQuery({ at: '', until: '' })}
         onPin={() => setQuery({ from: pinned === 0 ? String(change.revision) : '' })}
       />
       <div class="o-travel">
-        <ChangeTable changes={changes} index={index} onMove={move} />
+        <ChangeTable changes={changes} index={index} onMove={selectChange} />
         {pinned === 0 ? (
           <ChangeDetail key={`${change.revision}${change.name}`} change={change} />
         ) : (
@@ -154,19 +154,19 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
 /** Shows how far back the history and the shown changes reach, and what is missing. */
 function HistoryCoverage({ page: { changes, more: omittedCount, oldestMs, gaps } }: { readonly page: ChangeList }) {
   const droppedCount = gaps.reduce((sum, { count }) => sum + count, 0);
-  const older = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
+  const showOlder = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
   return (
     <p class="o-count">
       {oldestMs === undefined
         ? ''
-        : `The history begins at ${momentText(oldestMs, clusterNowMs()).slice(0, -4)}. `}
+        : `The history begins at ${formatDateTime(oldestMs, clusterNowMs()).slice(0, -4)}. `}
       {droppedCount === 0
         ? ''
         : `The apiservers have dropped ${countText(droppedCount)} changes before they were stored. `}
       {omittedCount === 0 ? null : (
         <>
           {countText(changes.length)} changes are loaded.{' '}
-          <button type="button" class="button button-small" onClick={older}>
+          <button type="button" class="button button-small" onClick={showOlder}>
             Show older ones
           </button>
         </>

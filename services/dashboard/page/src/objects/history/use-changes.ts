@@ -17,18 +17,18 @@ export function useChanges(query: ChangeQuery) {
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
     const unmounted = new AbortController();
-    let loaded: ChangeList | undefined;
+    let loadedPage: ChangeList | undefined;
     const refresh = async () => {
       try {
         const response = await queryHistory<ChangeList>(
           'changes',
-          { ...query, after: loaded?.position },
+          { ...query, after: loadedPage?.position },
           unmounted.signal,
         );
-        const mergedChanges = mergeChanges(loaded?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
-        const omittedCount = (loaded?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
-        loaded = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
-        setPage(loaded);
+        const mergedChanges = mergeChanges(loadedPage?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
+        const omittedCount = (loadedPage?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
+        loadedPage = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
+        setPage(loadedPage);
         setError(undefined);
       } catch (failure) {
         if (unmounted.signal.aborted) return;

@@ -1,12 +1,12 @@
 /**
  * A bounded cache of API objects by key, filled by a list request and updated by a watch. Beyond `itemsMax`
- * items, further keys are only counted in `overflow`. Changes notify nobody, so the caller can batch many
+ * items, further keys are only counted in `overflowCount`. Changes notify nobody, so the caller can batch many
  * watch events into one render.
  */
 export class Collection<Item extends { readonly key: string }> {
   readonly #itemsMax: number;
   #items = new Map<string, Item>();
-  #overflow = new Set<string>();
+  #overflowKeys = new Set<string>();
   #version = 0;
   #sorted: { readonly version: number; readonly items: readonly Item[] } | undefined;
 
@@ -19,8 +19,8 @@ export class Collection<Item extends { readonly key: string }> {
   }
 
   /** The number of items that exist but are not stored. */
-  get overflow(): number {
-    return this.#overflow.size;
+  get overflowCount(): number {
+    return this.#overflowKeys.size;
   }
 
   /** Increases with each change. */
@@ -35,7 +35,7 @@ export class Collection<Item extends { readonly key: string }> {
   /** Replaces all items. */
   replace(items: Iterable<Item>): void {
     this.#items = new Map();
-    this.#overflow = new Set();
+    this.#overflowKeys = new Set();
     for (const item of items) this.#storeOrCount(item);
     this.#version += 1;
   }
@@ -46,7 +46,7 @@ export class Collection<Item extends { readonly key: string }> {
   }
 
   delete(key: string): void {
-    if (this.#items.delete(key) || this.#overflow.delete(key)) this.#version += 1;
+    if (this.#items.delete(key) || this.#overflowKeys.delete(key)) this.#version += 1;
   }
 
   /** Sorted by key. Returns the same array until something changes. */
@@ -60,6 +60,6 @@ export class Collection<Item extends { readonly key: string }> {
 
   #storeOrCount(item: Item): void {
     if (this.#items.size < this.#itemsMax || this.#items.has(item.key)) this.#items.set(item.key, item);
-    else if (this.#overflow.size < this.#itemsMax) this.#overflow.add(item.key);
+    else if (this.#overflowKeys.size < this.#itemsMax) this.#overflowKeys.add(item.key);
   }
 }

@@ -8,11 +8,11 @@ import { clockText } from '../../model/format.js';
 import { wordsOf } from './table.js';
 
 /** Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `max`. */
-export function mergeChanges(existingChanges: readonly Change[], newChanges: readonly Change[], max: number): Change[] {
+export function mergeChanges(existingChanges: readonly Change[], newChanges: readonly Change[], changesMax: number): Change[] {
   const keyOf = (change: Change) => `${change.revision} ${change.timeMs} ${changeKey(change)}`;
   const knownKeys = new Set(existingChanges.map(keyOf));
   const mergedChanges = sortChanges([...existingChanges, ...newChanges.filter((change) => !knownKeys.has(keyOf(change)))]);
-  return mergedChanges.length > max ? mergedChanges.slice(mergedChanges.length - max) : mergedChanges;
+  return mergedChanges.length > changesMax ? mergedChanges.slice(mergedChanges.length - changesMax) : mergedChanges;
 }
 
 /** Returns the same key for all changes of an object. */
@@ -78,10 +78,10 @@ export function buildChangeRows(
   for (const [index, change] of [...changes.entries()].reverse()) {
     const group = `${changeKey(change)} ${change.type} ${change.subresource} ${change.user} ${change.manager}`;
     const row = { change, index, group, count: 1 };
-    const latest = newestRowByGroup.get(group);
-    if (latest === undefined) newestRowByGroup.set(group, row);
-    else latest.count += 1;
-    if (latest === undefined || index === selected || isExpanded(group)) rows.push(row);
+    const newestRow = newestRowByGroup.get(group);
+    if (newestRow === undefined) newestRowByGroup.set(group, row);
+    else newestRow.count += 1;
+    if (newestRow === undefined || index === selected || isExpanded(group)) rows.push(row);
   }
   return rows;
 }
@@ -119,7 +119,7 @@ export function indexAt(changes: readonly Change[], revision: number): number {
 }
 
 /** Formats a local time. Includes the date unless it is the same day as `nowMs`. */
-export function momentText(timeMs: number, nowMs: number): string {
+export function formatDateTime(timeMs: number, nowMs: number): string {
   const dayOf = (ms: number) => new Date(ms).toLocaleDateString('en', { month: 'short', day: 'numeric' });
   return `${dayOf(timeMs) === dayOf(nowMs) ? '' : `${dayOf(timeMs)}, `}${clockText(timeMs)}`;
 }

@@ -19,15 +19,15 @@ export interface Kind {
  * Reads the kinds from an aggregated discovery document (apidiscovery.k8s.io/v2) of `/api` or `/apis`, each
  * only in its preferred version.
  */
-export function kindsOf(document: unknown): Kind[] {
+export function parseDiscovery(document: unknown): Kind[] {
   if (!isObject(document)) return [];
-  return listOf(document.items).flatMap((group) => {
+  return asObjects(document.items).flatMap((group) => {
     const metadata = isObject(group.metadata) ? group.metadata : {};
     const name = textOf(metadata.name);
     const seenResources = new Set<string>();
-    return listOf(group.versions).flatMap((version) =>
-      listOf(version.resources).flatMap((resource) => {
-        const kind = kindOf(name, textOf(version.version), resource);
+    return asObjects(group.versions).flatMap((version) =>
+      asObjects(version.resources).flatMap((resource) => {
+        const kind = parseKind(name, textOf(version.version), resource);
         // The versions of a group are in the server's order of preference.
         if (kind === undefined || seenResources.has(kind.resource)) return [];
         seenResources.add(kind.resource);
@@ -37,7 +37,7 @@ export function kindsOf(document: unknown): Kind[] {
   });
 }
 
-function kindOf(group: string, version: string, resource: Record<string, unknown>): Kind | undefined {
+function parseKind(group: string, version: string, resource: Record<string, unknown>): Kind | undefined {
   const response = isObject(resource.responseKind) ? resource.responseKind : {};
   const kind = textOf(response.kind);
   const verbs = asStrings(resource.verbs);
@@ -51,7 +51,7 @@ function kindOf(group: string, version: string, resource: Record<string, unknown
     verbs,
     shortNames: asStrings(resource.shortNames),
     categories: asStrings(resource.categories),
-    subresources: listOf(resource.subresources).map((entry) => textOf(entry.subresource)),
+    subresources: asObjects(resource.subresources).map((entry) => textOf(entry.subresource)),
   };
 }
 
@@ -145,7 +145,7 @@ export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
     .map((ranked) => ranked.kind);
 }
 
-function listOf(value: unknown): Record<string, unknown>[] {
+function asObjects(value: unknown): Record<string, unknown>[] {
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 

@@ -23,20 +23,20 @@ export function diffLines(before: string, after: string): DiffLine[] {
   while (commonPrefix < a.length && commonPrefix < b.length && a[commonPrefix] === b[commonPrefix]) commonPrefix += 1;
   let tail = 0;
   while (tail < a.length - commonPrefix && tail < b.length - commonPrefix && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
-  const middle = findShortestEdit(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
+  const middleEdits = findShortestEdit(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
   const lines: DiffLine[] = [];
   let indexA = 0;
   let indexB = 0;
   const push = (kind: DiffLine['kind']) => {
     const text = (kind === 'added' ? b[indexB] : a[indexA]) ?? '';
-    const ofA = kind !== 'added';
-    const ofB = kind !== 'removed';
-    if (ofA) indexA += 1;
-    if (ofB) indexB += 1;
-    lines.push({ kind, text, before: ofA ? indexA : undefined, after: ofB ? indexB : undefined });
+    const isInA = kind !== 'added';
+    const isInB = kind !== 'removed';
+    if (isInA) indexA += 1;
+    if (isInB) indexB += 1;
+    lines.push({ kind, text, before: isInA ? indexA : undefined, after: isInB ? indexB : undefined });
   };
   for (let line = 0; line < commonPrefix; line += 1) push('same');
-  for (const kind of middle) push(kind);
+  for (const kind of middleEdits) push(kind);
   for (let line = 0; line < tail; line += 1) push('same');
   return lines;
 }
@@ -65,10 +65,10 @@ function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine[
     ...b.map(() => 'added' as const),
   ];
   if (a.length === 0 || b.length === 0) return replaceAll();
-  const max = Math.min(a.length + b.length, editsMax);
+  const roundsMax = Math.min(a.length + b.length, editsMax);
   const rounds: Reach[] = [];
   let previousFrontier: Reach = { d: 1, furthestX: Int32Array.from([-1, -1, 0]) };
-  for (let d = 0; d <= max; d += 1) {
+  for (let d = 0; d <= roundsMax; d += 1) {
     const furthestX = new Int32Array(2 * d + 1).fill(-1);
     rounds.push(previousFrontier);
     for (let k = -d; k <= d; k += 2) {
@@ -116,20 +116,20 @@ export type FoldedDiffLine = DiffLine | { readonly kind: 'folded'; readonly line
  * its line count.
  */
 export function foldUnchanged(lines: readonly DiffLine[], contextLines: number): FoldedDiffLine[] {
-  const near = new Array<boolean>(lines.length).fill(false);
+  const isNearChange = new Array<boolean>(lines.length).fill(false);
   for (const [index, line] of lines.entries())
-    if (line.kind !== 'same') near.fill(true, Math.max(0, index - contextLines), index + contextLines + 1);
-  const out: FoldedDiffLine[] = [];
+    if (line.kind !== 'same') isNearChange.fill(true, Math.max(0, index - contextLines), index + contextLines + 1);
+  const result: FoldedDiffLine[] = [];
   let hiddenCount = 0;
   for (const [index, line] of lines.entries()) {
-    if (near[index] !== true) {
+    if (isNearChange[index] !== true) {
       hiddenCount += 1;
       continue;
     }
-    if (hiddenCount > 0) out.push({ kind: 'folded', lines: hiddenCount });
+    if (hiddenCount > 0) result.push({ kind: 'folded', lines: hiddenCount });
     hiddenCount = 0;
-    out.push(line);
+    result.push(line);
   }
-  if (hiddenCount > 0) out.push({ kind: 'folded', lines: hiddenCount });
-  return out;
+  if (hiddenCount > 0) result.push({ kind: 'folded', lines: hiddenCount });
+  return result;
 }

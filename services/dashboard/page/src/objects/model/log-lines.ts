@@ -20,7 +20,7 @@ export interface LogLine {
  * can share a time, so the class counts the lines with the latest time.
  */
 export class LogLines {
-  readonly #max: number;
+  readonly #capacity: number;
   readonly #showTimes: boolean;
   #lines: LogLine[] = [];
   #partialLine = '';
@@ -29,8 +29,8 @@ export class LogLines {
   /** The number of lines with the latest timestamp that the new stream will repeat. */
   #repeated = 0;
 
-  constructor(max: number, showTimes: boolean) {
-    this.#max = max;
+  constructor(capacity: number, showTimes: boolean) {
+    this.#capacity = capacity;
     this.#showTimes = showTimes;
   }
 
@@ -68,7 +68,7 @@ export class LogLines {
     this.#partialLine = this.#splitLongLine(newLines, remainder);
     if (newLines.length === 0) return;
     const allLines = this.#lines.concat(newLines);
-    this.#lines = allLines.length > this.#max ? allLines.slice(allLines.length - this.#max) : allLines;
+    this.#lines = allLines.length > this.#capacity ? allLines.slice(allLines.length - this.#capacity) : allLines;
   }
 
   /** Ends the stream. An unfinished last line counts as a line. */
@@ -94,7 +94,7 @@ export class LogLines {
 
   #add(to: LogLine[], line: string): void {
     const time = line.slice(0, textOffset(line)).trimEnd();
-    if (this.#isRepeated(time)) return;
+    if (this.#consumeRepeat(time)) return;
     this.#latestTimestamp = { time, lines: time === this.#latestTimestamp.time ? this.#latestTimestamp.lines + 1 : 1 };
     this.#totalCount += 1;
     to.push({
@@ -103,7 +103,7 @@ export class LogLines {
     });
   }
 
-  #isRepeated(time: string): boolean {
+  #consumeRepeat(time: string): boolean {
     if (this.#repeated === 0) return false;
     if (time > this.#latestTimestamp.time) this.#repeated = 0;
     else if (time === this.#latestTimestamp.time) this.#repeated -= 1;
@@ -135,11 +135,11 @@ export function findLines(lines: readonly LogLine[], text: string): number[] {
 /** Splits a line at the matches. Every second piece is a match. */
 export function splitAtMatches(text: string, searchText: string): string[] {
   if (searchText === '') return [text];
-  const lower = text.toLowerCase();
+  const lowerText = text.toLowerCase();
   const lowerSearch = searchText.toLowerCase();
   const pieces: string[] = [];
   let from = 0;
-  for (let index = lower.indexOf(lowerSearch); index !== -1; index = lower.indexOf(lowerSearch, from)) {
+  for (let index = lowerText.indexOf(lowerSearch); index !== -1; index = lowerText.indexOf(lowerSearch, from)) {
     pieces.push(text.slice(from, index), text.slice(index, index + lowerSearch.length));
     from = index + lowerSearch.length;
   }

@@ -22,7 +22,7 @@ export interface NodeCard {
   readonly about: string;
 }
 
-export function nodeCard(node: Node, status: string): NodeCard {
+export function toNodeCard(node: Node, status: string): NodeCard {
   const { metadata, spec } = node;
   const conditions = node.status?.conditions ?? [];
   const info = node.status?.nodeInfo;
@@ -33,7 +33,7 @@ export function nodeCard(node: Node, status: string): NodeCard {
     name: metadata.name,
     uid: metadata.uid ?? '',
     status,
-    ready: conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
+    ready: conditions.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'),
     unschedulable: spec?.unschedulable === true,
     capacity: parseAmounts(node.status?.capacity),
     allocatable: parseAmounts(node.status?.allocatable),
@@ -65,7 +65,7 @@ export function zoneOf({ labels }: NodeCard): string | undefined {
 }
 
 /** Returns `zone a · 2 CPU · 4Gi`, without the parts that the node has not reported. */
-export function nodeFacts(node: NodeCard): string {
+export function describeNode(node: NodeCard): string {
   const { cpu, memoryBytes } = node.capacity;
   const zone = zoneOf(node);
   return [
@@ -89,7 +89,7 @@ export interface NodeLoad {
   readonly used: Amounts | undefined;
 }
 
-export function nodeLoads(
+export function computeNodeLoads(
   nodes: readonly NodeCard[],
   pods: readonly PodCell[],
   used: ReadonlyMap<string, Amounts>,
@@ -115,22 +115,22 @@ export function nodeLoads(
 }
 
 /**
- * The requested and used fractions of a node's allocatable CPU or memory, capped at 1. `over` is true if the
+ * The requested and used fractions of a node's allocatable CPU or memory, capped at 1. `isOvercommitted` is true if the
  * requests exceed the allocatable amount.
  */
 export interface Share {
   readonly requested: number;
   readonly used: number | undefined;
-  readonly over: boolean;
+  readonly isOvercommitted: boolean;
 }
 
 export function shareOf(requested: number, used: number | undefined, allocatable: number): Share {
   if (allocatable <= 0)
-    return { requested: 0, used: used === undefined ? undefined : 0, over: requested > 0 };
+    return { requested: 0, used: used === undefined ? undefined : 0, isOvercommitted: requested > 0 };
   return {
     requested: Math.min(1, requested / allocatable),
     used: used === undefined ? undefined : Math.min(1, used / allocatable),
-    over: requested > allocatable,
+    isOvercommitted: requested > allocatable,
   };
 }
 
@@ -141,7 +141,7 @@ export const missingFeatureNotes: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns whether a condition needs attention. As in Kubernetes, only `Ready` is good when it is true. */
-export function isBad({ type, status }: NodeCondition): boolean {
+export function isUnhealthyCondition({ type, status }: NodeCondition): boolean {
   return !missingFeatureNotes.has(type) && (status === 'True') !== (type === 'Ready');
 }
 

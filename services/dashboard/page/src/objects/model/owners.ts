@@ -1,5 +1,5 @@
 /** The data that determines an object's position in the tree of owners. */
-export interface Owned {
+export interface OwnedObject {
   readonly uid: string;
   readonly kind: string;
   readonly apiVersion: string;
@@ -17,7 +17,7 @@ export interface OwnerRef {
 }
 
 export interface TreeNode {
-  readonly object: Owned;
+  readonly object: OwnedObject;
   readonly children: readonly TreeNode[];
   /** True for a referenced owner that was not found. */
   readonly isMissing: boolean;
@@ -33,17 +33,17 @@ const depthMax = 16;
  * includes all dependents of `subject`. There are several trees if the object has several owners. Owners that
  * are not in `allObjects` (in another namespace, or deleted) appear as missing.
  */
-export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNode[] {
+export function buildOwnerTrees(allObjects: readonly OwnedObject[], subject: OwnedObject): TreeNode[] {
   const byUid = new Map(allObjects.map((object) => [object.uid, object]));
   byUid.set(subject.uid, subject);
-  const dependentsByOwner = new Map<string, Owned[]>();
+  const dependentsByOwner = new Map<string, OwnedObject[]>();
   for (const object of byUid.values())
     for (const { uid } of object.owners) {
       const dependents = dependentsByOwner.get(uid);
       if (dependents === undefined) dependentsByOwner.set(uid, [object]);
       else dependents.push(object);
     }
-  const withDependents = (object: Owned, visitedUids: ReadonlySet<string>): TreeNode => ({
+  const withDependents = (object: OwnedObject, visitedUids: ReadonlySet<string>): TreeNode => ({
     object,
     isMissing: false,
     isSubject: object.uid === subject.uid,
@@ -69,7 +69,7 @@ export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNo
   return withOwners(withDependents(subject, new Set([subject.uid])), new Set([subject.uid]));
 }
 
-function byKindAndName(a: Owned, b: Owned): number {
+function byKindAndName(a: OwnedObject, b: OwnedObject): number {
   if (a.kind !== b.kind) return a.kind < b.kind ? -1 : 1;
   return a.name < b.name ? -1 : 1;
 }

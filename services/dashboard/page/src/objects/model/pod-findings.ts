@@ -17,7 +17,7 @@ interface PodEvent {
 }
 
 /** Waiting reasons that are part of a normal startup. */
-const normalWaits = new Set(['ContainerCreating', 'PodInitializing']);
+const normalWaitingReasons = new Set(['ContainerCreating', 'PodInitializing']);
 const exitMeanings: Readonly<Record<number, string>> = {
   126: 'the command cannot be executed',
   127: 'the command was not found',
@@ -38,8 +38,8 @@ export function diagnosePod(pod: Pod, events: readonly PodEvent[]): Finding[] {
     ...(hasProblem ? probeFindings(events, isReady) : []),
   ];
   if (!findings.some(({ tone }) => tone === 'bad')) findings.push(summaryOf(pod, events));
-  const order = ['bad', 'warn', 'good'];
-  return findings.sort((a, b) => order.indexOf(a.tone) - order.indexOf(b.tone));
+  const severityOrder = ['bad', 'warn', 'good'];
+  return findings.sort((a, b) => severityOrder.indexOf(a.tone) - severityOrder.indexOf(b.tone));
 }
 
 /** Init containers come first. */
@@ -81,7 +81,7 @@ function containerFindings({ name, state, lastState, restartCount, ready }: Cont
   ];
   const lines = [sentences.join(' ').trim(), lastExit?.message?.trim() ?? '', waiting?.message ?? ''];
   const details = { text: lines.filter((line) => line !== '').join('\n'), container: name };
-  if (waiting !== undefined && !normalWaits.has(waiting.reason ?? ''))
+  if (waiting !== undefined && !normalWaitingReasons.has(waiting.reason ?? ''))
     return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...details }];
   if (terminated !== undefined)
     return terminated.exitCode === 0 ? [] : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...details }];
@@ -110,8 +110,8 @@ function summaryOf(pod: Pod, events: readonly PodEvent[]): Finding {
   const readyCondition = conditionOf(pod, 'Ready');
   if (readyCondition?.status === 'True') return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
   // A volume that cannot be mounted, or a lost node, only shows in an Event.
-  const [latest] = events;
-  if (latest !== undefined && /^Failed|^NodeNotReady$/.test(latest.reason))
-    return { tone: 'bad', title: latest.reason, text: latest.message };
+  const [latestEvent] = events;
+  if (latestEvent !== undefined && /^Failed|^NodeNotReady$/.test(latestEvent.reason))
+    return { tone: 'bad', title: latestEvent.reason, text: latestEvent.message };
   return { tone: 'warn', title: 'Not ready', text: readyCondition?.message ?? `The pod is not ready on ${node}.` };
 }

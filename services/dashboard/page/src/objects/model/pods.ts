@@ -80,7 +80,7 @@ export function podTone({ metadata, spec, status }: Pod, statusText: string): Po
   if (status?.phase === 'Succeeded') return 'done';
   if (status?.phase === 'Failed' || failureReasons.test(statusText)) return 'failed';
   if (spec?.nodeName === undefined || spec.nodeName === '') return 'pending';
-  const isReady = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True');
+  const isReady = status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True');
   return isReady === true ? 'ready' : 'starting';
 }
 
@@ -107,11 +107,11 @@ export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts
     memoryBytes: quantityValue(resources?.[field]?.memory),
   });
   let sidecars = zeroAmounts;
-  let initial = zeroAmounts;
+  let initPeak = zeroAmounts;
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
     const containerAmounts = parseAmounts(resources);
     if (restartPolicy === 'Always') sidecars = addAmounts(sidecars, containerAmounts);
-    initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : addAmounts(sidecars, containerAmounts));
+    initPeak = maxAmounts(initPeak, restartPolicy === 'Always' ? sidecars : addAmounts(sidecars, containerAmounts));
   }
   const runningTotal = (spec?.containers ?? []).reduce(
     (sum, { resources }) => addAmounts(sum, parseAmounts(resources)),
@@ -121,7 +121,7 @@ export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts
     cpu: quantityValue(spec?.overhead?.cpu),
     memoryBytes: quantityValue(spec?.overhead?.memory),
   };
-  return addAmounts(maxAmounts(runningTotal, initial), overhead);
+  return addAmounts(maxAmounts(runningTotal, initPeak), overhead);
 }
 
 type StringMap = Readonly<Record<string, string>>;

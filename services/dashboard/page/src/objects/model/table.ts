@@ -114,7 +114,7 @@ export function selectColumns(
   return [...new Set([...leadingColumns, ...namespace, ...visibleColumns])];
 }
 
-export interface Order {
+export interface SortOrder {
   readonly column: number;
   readonly descending: boolean;
 }
@@ -123,7 +123,7 @@ export interface Order {
  * Sorts by the cells of a column: numbers by value, ages by creation time, `1/2` and `10Mi` by their numbers,
  * other texts alphabetically. Equal rows are sorted by key.
  */
-export function compareRows(columns: readonly Column[], order: Order): (a: Row, b: Row) => number {
+export function compareRows(columns: readonly Column[], order: SortOrder): (a: Row, b: Row) => number {
   const sign = order.descending ? -1 : 1;
   const isAge = columns[order.column]?.name === 'Age';
   return (a, b) => {

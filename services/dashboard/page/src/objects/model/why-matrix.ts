@@ -53,7 +53,7 @@ export interface MatrixRow {
   /** Undefined for rejected nodes. */
   readonly total: number | undefined;
   readonly isChosen: boolean;
-  readonly nominated: boolean;
+  readonly isNominated: boolean;
   readonly cells: readonly MatrixCell[];
 }
 
@@ -91,7 +91,7 @@ export function buildDecisionMatrix(decision: Decision): Matrix {
     ...scorers.map(({ name, weight }) => ({ plugin: name, weight })),
   ];
   const scored = decision.scores.map(({ node, total, plugins }) => ({
-    ...marks(decision, node),
+    ...selectionFlags(decision, node),
     node,
     total,
     cells: columns.map(({ plugin }): MatrixCell => {
@@ -107,7 +107,7 @@ export function buildDecisionMatrix(decision: Decision): Matrix {
       ? []
       : [
           {
-            ...marks(decision, decision.node),
+            ...selectionFlags(decision, decision.node),
             node: decision.node,
             total: undefined,
             cells: columns.map(() => ({ kind: 'none' })),
@@ -115,7 +115,7 @@ export function buildDecisionMatrix(decision: Decision): Matrix {
         ];
   const rejectedRows = decision.refused.flatMap(({ plugin: rejectingPlugin, reasons, nodes }) =>
     nodes.map((node) => ({
-      ...marks(decision, node),
+      ...selectionFlags(decision, node),
       node,
       total: undefined,
       cells: columns.map(
@@ -130,6 +130,6 @@ export function buildDecisionMatrix(decision: Decision): Matrix {
   return { columns, rows: [...unscored, ...scored, ...rejectedRows], unnamedRejections };
 }
 
-function marks({ node: chosenNode, nominatedNode }: Decision, node: string) {
-  return { isChosen: node === chosenNode, nominated: node === nominatedNode };
+function selectionFlags({ node: chosenNode, nominatedNode }: Decision, node: string) {
+  return { isChosen: node === chosenNode, isNominated: node === nominatedNode };
 }

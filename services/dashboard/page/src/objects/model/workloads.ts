@@ -53,7 +53,7 @@ function baseWorkload(
 ): Workload {
   const { metadata } = object;
   const namespace = metadata.namespace ?? '';
-  const observed =
+  const observedGeneration =
     object.status !== undefined && 'observedGeneration' in object.status
       ? object.status.observedGeneration
       : undefined;
@@ -70,7 +70,7 @@ function baseWorkload(
     available: counts.available ?? 0,
     total: counts.total ?? 0,
     failed: 0,
-    observed: kind === 'Job' || (observed ?? 0) >= (metadata.generation ?? 0),
+    observed: kind === 'Job' || (observedGeneration ?? 0) >= (metadata.generation ?? 0),
     paused: false,
     images: imagesOf(template),
     trouble: '',
@@ -91,7 +91,7 @@ export function deploymentWorkload(deployment: Deployment): Workload {
   const stalled = conditions.find(
     ({ type, reason }) => type === 'Progressing' && reason === 'ProgressDeadlineExceeded',
   );
-  const replicaFailure = conditions.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
+  const replicaFailure = conditions.find(({ type, status: conditionStatus }) => type === 'ReplicaFailure' && conditionStatus === 'True');
   return {
     ...baseWorkload('Deployment', deployment, spec?.template, {
       desired: spec?.replicas ?? 1,
@@ -138,7 +138,7 @@ export function daemonSetWorkload(set: DaemonSet): Workload {
 
 export function jobWorkload(job: Job): Workload {
   const { spec, status } = job;
-  const failedCondition = status?.conditions?.find(({ type, status: is }) => type === 'Failed' && is === 'True');
+  const failedCondition = status?.conditions?.find(({ type, status: conditionStatus }) => type === 'Failed' && conditionStatus === 'True');
   return {
     ...baseWorkload('Job', job, spec?.template, {
       desired: spec?.completions ?? spec?.parallelism ?? 1,
@@ -151,7 +151,7 @@ export function jobWorkload(job: Job): Workload {
     paused: spec?.suspend === true,
     trouble: failedCondition?.message ?? failedCondition?.reason ?? '',
     complete:
-      status?.conditions?.some(({ type, status: is }) => type === 'Complete' && is === 'True') === true,
+      status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True') === true,
   };
 }
 
@@ -255,7 +255,7 @@ export interface RevisionGroup {
   readonly key: string;
   readonly title: string;
   readonly images: readonly string[];
-  readonly newest: boolean;
+  readonly isNewest: boolean;
   readonly desired: number | undefined;
   readonly pods: readonly PodCell[];
 }
@@ -271,29 +271,29 @@ export function revisionGroups(
 ): RevisionGroup[] {
   if (workload.kind !== 'Deployment') return groupsByLabel(workload, podsByOwner.get(workload.uid) ?? []);
   const ownedSets = replicaSets.filter(({ owner }) => owner === workload.uid);
-  const newest = ownedSets.reduce((most, { revision }) => Math.max(most, revision), 0);
+  const newestRevision = ownedSets.reduce((highest, { revision }) => Math.max(highest, revision), 0);
   return ownedSets
     .sort((a, b) => a.revision - b.revision || (a.key < b.key ? -1 : 1))
     .map((set) => ({
       key: set.uid,
       title: set.revision === 0 ? set.name : `Revision ${set.revision}`,
       images: set.images,
-      newest: set.revision === newest,
+      isNewest: set.revision === newestRevision,
       desired: set.desired,
       pods: podsByOwner.get(set.uid) ?? [],
     }))
-    .filter(({ newest: isNewest, pods, desired }) => isNewest || pods.length > 0 || desired > 0);
+    .filter(({ isNewest: isNewest, pods, desired }) => isNewest || pods.length > 0 || desired > 0);
 }
 
 function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodCell[]): RevisionGroup[] {
   const revisions = [...new Set(pods.map(({ revision }) => revision))].sort();
   return revisions.map((revision) => {
-    const newest = updateRevision === '' ? revisions.length === 1 : revision === updateRevision;
+    const isNewest = updateRevision === '' ? revisions.length === 1 : revision === updateRevision;
     return {
       key: revision,
       title: revision === '' ? 'Pods' : `Revision ${revision}`,
-      images: newest ? images : [],
-      newest,
+      images: isNewest ? images : [],
+      isNewest,
       desired: undefined,
       pods: pods.filter((pod) => pod.revision === revision),
     };

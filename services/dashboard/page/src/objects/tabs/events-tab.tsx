@@ -40,15 +40,15 @@ export function useEvents(object: JsonObject) {
 
 /** Shows the Events about one object, latest first: live ones, and expired ones from the history. */
 export function EventsTab({ object }: { readonly object: JsonObject }) {
-  const { state, lines: live } = useEvents(object);
+  const { state, lines: liveEvents } = useEvents(object);
   const metadata = isObject(object.metadata) ? object.metadata : {};
-  const recorded = useRecordedEvents(String(metadata.uid), metadata.namespace, live.length);
+  const recorded = useRecordedEvents(String(metadata.uid), metadata.namespace, liveEvents.length);
   if (state === undefined || state.kind === 'loading') return <Spinner subject="events" />;
-  const liveKeys = new Set(live.map(({ key }) => key));
+  const liveKeys = new Set(liveEvents.map(({ key }) => key));
   // An Event that the API does not list counts as expired only if the list is up to date.
   const isExpired = state.kind === 'live';
   const historyOnlyEvents = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
-  const lines = [...live, ...historyOnlyEvents].sort((a, b) => b.lastMs - a.lastMs);
+  const lines = [...liveEvents, ...historyOnlyEvents].sort((a, b) => b.lastMs - a.lastMs);
   if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} subject="Events" />;
   if (lines.length === 0)
     return (

@@ -3,12 +3,12 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { request } from '../../api.js';
 import { pluralize } from '../../model/format.js';
 import { Notice } from '../../ui/notice.js';
-import { scheduleRender, later } from '../clock.js';
+import { scheduleRender, runLater } from '../clock.js';
 import { findLines, LogLines, linesMax, splitAtMatches } from '../model/log-lines.js';
 import { ErrorNotice, Spinner } from '../parts.js';
 
 const linePixels = 19;
-const overscan = 20;
+const overscanRows = 20;
 /**
  * The delay before reconnecting when a followed log stream ends. The new stream resumes after the last line.
  */
@@ -148,7 +148,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
         if (lines.lines().length === 0)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
-      if (follow) cancelReconnect = later(() => void streamLog(), reconnectMs);
+      if (follow) cancelReconnect = runLater(() => void streamLog(), reconnectMs);
     };
     log.current = lines;
     setState('opening');
@@ -195,8 +195,8 @@ function Lines(props: {
     if (currentMatchLine !== undefined) element.scrollTop = currentMatchLine * linePixels - element.clientHeight / 2;
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
   }, [lines, currentMatchLine]);
-  const firstIndex = Math.max(0, Math.floor(view.top / linePixels) - overscan);
-  const endIndex = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscan);
+  const firstIndex = Math.max(0, Math.floor(view.top / linePixels) - overscanRows);
+  const endIndex = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscanRows);
   return (
     <div
       class="o-log mono"

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { type ClaimChain, claimChainsOf, claimState } from '@kubelab/api/pod-claims';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, json } from '../../api.js';
+import { ApiError, requestJson } from '../../api.js';
 import { poll } from '../clock.js';
 import { objectLink } from '../places.js';
 
@@ -22,14 +22,14 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
   });
   useEffect(() => {
     const unmounted = new AbortController();
-    const items = async <T,>(path: string) =>
-      (await json<{ items: T[] }>(path, { signal: unmounted.signal })).items;
+    const listItems = async <T,>(path: string) =>
+      (await requestJson<{ items: T[] }>(path, { signal: unmounted.signal })).items;
     const refresh = async () => {
       try {
         const chains = claimChainsOf(pod, {
-          claims: await items(`/api/v1/namespaces/${namespace}/persistentvolumeclaims`),
-          volumes: await items('/api/v1/persistentvolumes'),
-          attachments: await items('/apis/storage.k8s.io/v1/volumeattachments'),
+          claims: await listItems(`/api/v1/namespaces/${namespace}/persistentvolumeclaims`),
+          volumes: await listItems('/api/v1/persistentvolumes'),
+          attachments: await listItems('/apis/storage.k8s.io/v1/volumeattachments'),
         });
         setState({ chains, problem: '' });
       } catch (error) {

@@ -39,7 +39,7 @@ export function openTerminal(
     podPath,
     { container, command, terminal: true },
     {
-      output: (bytes) => terminal.write(bytes),
+      onOutput: (bytes) => terminal.write(bytes),
       onClose: (message) => {
         if (isClosed) return;
         terminal.write(`\r\n\u001b[2m${message}\u001b[0m\r\n`);
@@ -77,9 +77,9 @@ function allowKeyboardExit(terminal: Terminal): void {
   let wasEscapePressed = false;
   terminal.attachCustomKeyEventHandler((event) => {
     if (event.type !== 'keydown') return true;
-    const isOut = wasEscapePressed && event.key === 'Tab';
+    const leavesTerminal = wasEscapePressed && event.key === 'Tab';
     wasEscapePressed = event.key === 'Escape' || (wasEscapePressed && event.key === 'Shift');
-    return !isOut;
+    return !leavesTerminal;
   });
 }
 

@@ -1,10 +1,10 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, json } from '../../api.js';
+import { ApiError, requestJson } from '../../api.js';
 import { poll } from '../clock.js';
 import { kinds } from '../discovery.js';
 import { apiVersionOf, type Kind, kindOfReference, pathOf } from '../model/kinds.js';
-import { type Owned, ownerTrees, type TreeNode } from '../model/owners.js';
+import { type OwnedObject, buildOwnerTrees, type TreeNode } from '../model/owners.js';
 import { type Column, parseTable, type RawRow } from '../model/table.js';
 import { ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../places.js';
@@ -14,7 +14,7 @@ const refreshMs = 10_000;
 const objectsMax = 5_000;
 const requestsMax = 4;
 
-interface SummarizedObject extends Owned {
+interface SummarizedObject extends OwnedObject {
   /** A few cells of the apiserver's columns: `Running`, `2/2`. */
   readonly summary: string;
 }
@@ -34,10 +34,10 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const refresh = async () => {
       try {
         const { objects, forbiddenResources, failedResources } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
-        setTrees(ownerTrees(objects, ownedOf(object, '')));
+        setTrees(buildOwnerTrees(objects, toOwnedObject(object, '')));
         const notes = [
-          ...omitted(forbiddenResources, 'you lack permission to read them'),
-          ...omitted(failedResources, 'the request for them failed'),
+          ...describeOmitted(forbiddenResources, 'you lack permission to read them'),
+          ...describeOmitted(failedResources, 'the request for them failed'),
         ];
         setOmissionNote(notes.join(' '));
         setError(undefined);
@@ -54,8 +54,8 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
   }, [uid]);
   if (error !== undefined) return <ErrorNotice error={error} subject="The tree of owners" />;
   if (trees === undefined) return <Spinner subject="owners" />;
-  const [only] = trees;
-  const hasNoRelations = trees.length === 1 && only?.isSubject === true && only.children.length === 0;
+  const [firstTree] = trees;
+  const hasNoRelations = trees.length === 1 && firstTree?.isSubject === true && firstTree.children.length === 0;
   return (
     <>
       {hasNoRelations ? <p class="o-note">The object has no owner and owns no objects.</p> : null}
@@ -69,7 +69,7 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
   );
 }
 
-function omitted(resources: readonly string[], reason: string): string[] {
+function describeOmitted(resources: readonly string[], reason: string): string[] {
   return resources.length === 0 ? [] : [`Not shown, because ${reason}: ${resources.join(', ')}.`];
 }
 
@@ -134,7 +134,7 @@ async function listCandidates(
 }
 
 async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<SummarizedObject[]> {
-  const value = await json<unknown>(pathOf(kind, { namespace }), {
+  const value = await requestJson<unknown>(pathOf(kind, { namespace }), {
     query: { limit: objectsMax, resourceVersion: 0 },
     accept: 'application/json;as=Table;v=v1;g=meta.k8s.io',
     signal,
@@ -142,7 +142,7 @@ async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Pro
   const table = parseTable(value);
   if (table === undefined) return [];
   return table.rows.map((row) => ({
-    ...ownedOf(row.object, kind.kind, apiVersionOf(kind)),
+    ...toOwnedObject(row.object, kind.kind, apiVersionOf(kind)),
     summary: summaryOf(row, table.columns),
   }));
 }
@@ -159,11 +159,11 @@ function summaryOf({ cells }: RawRow, columns: readonly Column[]): string {
   return parts.join(', ');
 }
 
-function ownedOf(
+function toOwnedObject(
   { kind, apiVersion, metadata }: JsonObject,
   kindOverride: string,
   version = String(apiVersion),
-): Owned {
+): OwnedObject {
   const meta = isObject(metadata) ? metadata : {};
   const owners = Array.isArray(meta.ownerReferences) ? meta.ownerReferences.filter(isObject) : [];
   return {

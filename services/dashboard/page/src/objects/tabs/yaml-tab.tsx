@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { yamlText } from '@kubelab/api/yaml-text';
 import { useMemo, useState } from 'preact/hooks';
-import { ApiError, json, sampledTraceparent } from '../../api.js';
+import { ApiError, requestJson, sampledTraceparent } from '../../api.js';
 import { link } from '../../router.js';
 import { withoutManagedFields } from '../model/history.js';
 import { pathOf } from '../model/kinds.js';
@@ -39,7 +39,7 @@ export function YamlTab(props: {
       <Editor
         objectRef={objectRef}
         edit={edit}
-        latest={object}
+        latestObject={object}
         onText={(newText) => setEdit({ ...edit, text: newText })}
         onEdit={setEdit}
         onClose={(traceId) => {
@@ -87,19 +87,19 @@ type SaveResult =
 function Editor(props: {
   readonly objectRef: ObjectRef;
   readonly edit: Edit;
-  readonly latest: JsonObject;
+  readonly latestObject: JsonObject;
   readonly onText: (text: string) => void;
   readonly onEdit: (edit: Edit) => void;
   readonly onClose: (traceId: string | undefined) => void;
 }) {
-  const { objectRef, edit, latest } = props;
+  const { objectRef, edit, latestObject } = props;
   const [response, setResponse] = useState<SaveResult>({ kind: 'none' });
   const [isBusy, setBusy] = useState(false);
   const send = async (dryRun: boolean) => {
     setBusy(true);
     const trace = sampledTraceparent();
     try {
-      const dryRunResult = await json<JsonObject>(pathOf(objectRef.kind, objectRef), {
+      const dryRunResult = await requestJson<JsonObject>(pathOf(objectRef.kind, objectRef), {
         method: 'PUT',
         body: edit.text,
         contentType: 'application/yaml',
@@ -163,7 +163,7 @@ function Editor(props: {
                   ? 'The apiserver accepts the change. The difference:'
                   : 'You edited the YAML after the last check. Check it again.'}
               </p>
-              <DiffText before={yamlForDiff(latest)} after={yamlForDiff(response.dryRunResult)} />
+              <DiffText before={yamlForDiff(latestObject)} after={yamlForDiff(response.dryRunResult)} />
             </>
           ) : null}
           {response.kind === 'refused' ? (
@@ -181,16 +181,16 @@ function Editor(props: {
 /** Shown after a 409 Conflict. Lets the user discard the edit or overwrite the concurrent change. */
 function Conflict(props: {
   readonly edit: Edit;
-  readonly latest: JsonObject;
+  readonly latestObject: JsonObject;
   readonly message: string;
   readonly onEdit: (edit: Edit) => void;
 }) {
-  const { edit, latest, message } = props;
+  const { edit, latestObject, message } = props;
   const version = (object: JsonObject) =>
     String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
   const rebased = edit.text.replace(
     /^( {2}resourceVersion: ).*$/m,
-    (_line, prefix: string) => `${prefix}"${version(latest)}"`,
+    (_line, prefix: string) => `${prefix}"${version(latestObject)}"`,
   );
   return (
     <>
@@ -198,16 +198,16 @@ function Conflict(props: {
         The object changed while you edited it. {message}
       </p>
       <p class="o-note">Changes by others since you started:</p>
-      <DiffText before={yamlForDiff(edit.base)} after={yamlForDiff(latest)} />
+      <DiffText before={yamlForDiff(edit.base)} after={yamlForDiff(latestObject)} />
       <div class="o-bar">
         <button
           type="button"
           class="button"
-          onClick={() => props.onEdit({ base: latest, text: yamlText(withoutManagedFields(latest)) })}
+          onClick={() => props.onEdit({ base: latestObject, text: yamlText(withoutManagedFields(latestObject)) })}
         >
           Discard mine and start from theirs
         </button>
-        <button type="button" class="button" onClick={() => props.onEdit({ base: latest, text: rebased })}>
+        <button type="button" class="button" onClick={() => props.onEdit({ base: latestObject, text: rebased })}>
           Keep mine and overwrite theirs
         </button>
       </div>

@@ -51,19 +51,19 @@ export interface UsageViewState {
 /** New values for URL query parameters. Undefined removes a parameter. */
 export type QueryChanges = Readonly<Record<string, string | undefined>>;
 
-const isLength = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengths, name);
+const isPeriodName = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengths, name);
 
 export function parseUsageViewState(query: URLSearchParams): UsageViewState {
   const getParameter = (name: string) => query.get(name) ?? '';
   const getTimeParameter = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined);
   const [last, top] = [getParameter('last'), getParameter('top')];
-  const isOfPods = ['namespace', 'workload', 'pod'].some((name) => getParameter(name) !== '');
-  const implied = getParameter('component') !== '' ? 'components' : isOfPods ? 'pods' : 'nodes';
+  const hasPodFilter = ['namespace', 'workload', 'pod'].some((name) => getParameter(name) !== '');
+  const impliedScope = getParameter('component') !== '' ? 'components' : hasPodFilter ? 'pods' : 'nodes';
   return {
-    scope: usageScopes.find((scope) => scope === getParameter('of')) ?? implied,
+    scope: usageScopes.find((scope) => scope === getParameter('of')) ?? impliedScope,
     sinceMs: getTimeParameter('sinceMs'),
     untilMs: getTimeParameter('untilMs'),
-    last: isLength(last) ? last : '15m',
+    last: isPeriodName(last) ? last : '15m',
     node: getParameter('node'),
     namespace: getParameter('namespace'),
     workload: getParameter('workload'),
@@ -110,7 +110,7 @@ export function drillDown({ scope, by }: UsageViewState, { name, namespace }: Us
   return by === 'workload' ? { namespace, workload: name, by: undefined } : { namespace, pod: name };
 }
 
-export function linkWith(query: URLSearchParams, changes: QueryChanges): string {
+export function usageLink(query: URLSearchParams, changes: QueryChanges): string {
   const entries = Object.entries({ ...Object.fromEntries(query), ...changes });
   return `#/usage?${new URLSearchParams(entries.flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;
 }

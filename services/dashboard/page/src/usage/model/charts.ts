@@ -31,8 +31,8 @@ export interface Mark {
 }
 
 export function labelsOf({ series }: UsageResponse): string[] {
-  const isMixed = new Set(series.map(({ namespace }) => namespace)).size > 1;
-  return series.map(({ name, namespace }) => (isMixed ? `${namespace}/${name}` : name));
+  const hasSeveralNamespaces = new Set(series.map(({ namespace }) => namespace)).size > 1;
+  return series.map(({ name, namespace }) => (hasSeveralNamespaces ? `${namespace}/${name}` : name));
 }
 
 /** Returns a chart for each metric that a series has. */
@@ -71,28 +71,28 @@ export function isolatedPoints(values: readonly (number | null)[]): number[] {
 }
 
 /** Returns the marks within the period. An incident's mark extends until the cluster has recovered. */
-export function marksOf(
+export function buildMarks(
   incidents: readonly IncidentSummary[],
   rollouts: readonly Rollout[],
   { sinceMs, untilMs }: Period,
 ): Mark[] {
   const keepVisible = (marks: readonly Mark[]) =>
     marks.filter(({ fromMs, toMs }) => toMs >= sinceMs && fromMs <= untilMs).slice(-marksMax);
-  const ofIncident = ({ id, title, state, startMs, recoveredMs, lastMs }: IncidentSummary): Mark => ({
+  const toIncidentMark = ({ id, title, state, startMs, recoveredMs, lastMs }: IncidentSummary): Mark => ({
     kind: 'incident',
     fromMs: startMs,
     toMs: recoveredMs ?? (state === 'ongoing' ? Math.max(startMs, untilMs) : lastMs),
     text: `Incident ${id}: ${title}`,
     href: `#/incidents/${id}`,
   });
-  const ofRollout = ({ timeMs, kind, namespace, name, revision }: Rollout): Mark => ({
+  const toRolloutMark = ({ timeMs, kind, namespace, name, revision }: Rollout): Mark => ({
     kind: 'rollout',
     fromMs: timeMs,
     toMs: timeMs,
     text: `Rollout of ${kind} ${namespace}/${name}`,
     href: `#/history?${new URLSearchParams({ ns: namespace, at: String(revision), until: String(Math.ceil(timeMs)) })}`,
   });
-  return [...keepVisible(incidents.map(ofIncident)), ...keepVisible(rollouts.map(ofRollout))].sort(
+  return [...keepVisible(incidents.map(toIncidentMark)), ...keepVisible(rollouts.map(toRolloutMark))].sort(
     (a, b) => a.fromMs - b.fromMs,
   );
 }

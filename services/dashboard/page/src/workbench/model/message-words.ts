@@ -141,9 +141,9 @@ function describeOther({ from, to, kind }: PendingMessage): string {
   if (method === 'watch' && event !== undefined)
     return `${from} tells ${to} that one of the ${secondWord} ${event}.`;
   if (method === 'store.watch' && from.startsWith('etcd')) return `${from} sends watch events to ${to}.`;
-  const isOfApi = apiVerbs.has(method) && secondWord !== undefined;
-  const action = isOfApi ? `to ${apiVerbs.get(method)} ${secondWord}` : storeRequests.get(method);
+  const isApiRequest = apiVerbs.has(method) && secondWord !== undefined;
+  const action = isApiRequest ? `to ${apiVerbs.get(method)} ${secondWord}` : storeRequests.get(method);
   if (action === undefined) return `${from} sends ${kind} to ${to}.`;
-  const outcome = isOfApi ? third : secondWord;
+  const outcome = isApiRequest ? third : secondWord;
   return outcome === undefined ? `${from} asks ${to} ${action}.` : `${from} responds to ${to}: ${outcome}.`;
 }

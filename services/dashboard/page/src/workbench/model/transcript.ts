@@ -49,7 +49,7 @@ function appendOutput(output: readonly Output[], { stream, text }: Output): Outp
 }
 
 /** Whether the command runs until it is interrupted. */
-export function isEndless(line: string): boolean {
+export function runsUntilInterrupted(line: string): boolean {
   return /\s(-w|--watch|--follow)(\s|$)|\slogs\s(.*\s)?-f(\s|$)|^watch\s/.test(line);
 }
 
@@ -71,6 +71,6 @@ export function applyCompletion(line: string, candidates: readonly string[]): st
   for (const candidate of candidates) while (!candidate.startsWith(commonPrefix)) commonPrefix = commonPrefix.slice(0, -1);
   const wordStart = line.search(/\S*$/);
   if (commonPrefix.length < line.length - wordStart) return line;
-  const isWhole = candidates.length === 1 && !/[/=]$/.test(commonPrefix);
-  return `${line.slice(0, wordStart)}${commonPrefix}${isWhole ? ' ' : ''}`;
+  const isCompleteWord = candidates.length === 1 && !/[/=]$/.test(commonPrefix);
+  return `${line.slice(0, wordStart)}${commonPrefix}${isCompleteWord ? ' ' : ''}`;
 }

@@ -80,6 +80,6 @@ export async function readCgroupPressure(read: ReadCgroupFile): Promise<Pressure
 
 /** Kernels before 5.13 have no line `full` for the CPU. Its metrics are then 0. */
 function stallsOf(text: string, line: 'some' | 'full'): Stalls {
-  const metric = (name: string) => Number(new RegExp(`^${line}.* ${name}=(\\S+)`, 'm').exec(text)?.[1] ?? 0);
-  return { total: metric('total'), avg10: metric('avg10'), avg60: metric('avg60'), avg300: metric('avg300') };
+  const parseMetric = (name: string) => Number(new RegExp(`^${line}.* ${name}=(\\S+)`, 'm').exec(text)?.[1] ?? 0);
+  return { total: parseMetric('total'), avg10: parseMetric('avg10'), avg60: parseMetric('avg60'), avg300: parseMetric('avg300') };
 }

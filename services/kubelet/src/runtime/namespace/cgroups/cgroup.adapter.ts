@@ -150,7 +150,7 @@ export class Cgroups {
     const writeLimits = this.version === 1 ? writeLimitsV1 : writeLimitsV2;
     if (limits.shared !== undefined)
       for (const directory of podDirectories) {
-        await lowerQuotasBelow(directory, limits.shared);
+        await capContainerQuotas(directory, limits.shared);
         await writeLimits(directory, limits.shared);
       }
     for (const directory of this.directories(pod, container)) {
@@ -162,7 +162,7 @@ export class Cgroups {
   }
 
   /** Returns how many processes of the container the kernel's OOM killer has killed. */
-  async oomKills(pod: string, container: string): Promise<number> {
+  async countOomKills(pod: string, container: string): Promise<number> {
     const file = this.version === 1 ? 'memory.oom_control' : 'memory.events';
     return Number(/^oom_kill (\d+)$/m.exec(await this.#read(pod, container, file))?.[1] ?? 0);
   }
@@ -304,7 +304,7 @@ async function writeIfExists(path: string, value: string | number): Promise<void
 }
 
 /** cgroup v1 refuses a CPU quota for a pod while one of its containers has a higher one. */
-async function lowerQuotasBelow(pod: string, { cpuQuota }: LinuxContainerResources): Promise<void> {
+async function capContainerQuotas(pod: string, { cpuQuota }: LinuxContainerResources): Promise<void> {
   if (cpuQuota === 0 || !(await exists(`${pod}/cpu.cfs_quota_us`))) return;
   for (const entry of await readdir(pod, { withFileTypes: true })) {
     const file = `${pod}/${entry.name}/cpu.cfs_quota_us`;

@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { isWithin, type MountEntry, mountTable } from '../../../machine/mount-table.adapter.js';
+import { isWithin, type MountEntry, readMountTable } from '../../../machine/mount-table.adapter.js';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
 import { runScriptFile } from '../shell.js';
 import { listFolderEntries, type FolderEntry } from './host.adapter.js';
@@ -49,18 +49,18 @@ export async function inspectHostLayout(
   const [overlayOptions, secret, mounts, top] = await Promise.all([
     tryOverlay(world, launcher, scratch),
     // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
-    privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], needed: extraFolders }),
-    mountTable(),
+    privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], neededPaths: extraFolders }),
+    readMountTable(),
     listFolderEntries('/'),
   ]);
   const sharedEntries = top.filter(({ path }) => sharedFolders.includes(path));
   const parts = await Promise.all(
     sharedEntries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
   );
-  const outside = extraFolders
+  const extraParts = extraFolders
     .filter((path) => !sharedEntries.some((entry) => isWithin(path, entry.path)))
     .map((path): HostPart => ({ path, exposure: 'readOnly', target: '' }));
-  return { overlayOptions, secret, parts: [...parts.flat(), ...outside] };
+  return { overlayOptions, secret, parts: [...parts.flat(), ...extraParts] };
 }
 
 /**
@@ -83,9 +83,9 @@ async function partsOf(
   if (!hasOverlay || type !== 'folder') return singlePart('readOnly');
   if (nestedMounts.length === 0) return singlePart('overlay');
   return (await listFolderEntries(path)).map((child) => {
-    const isPlain =
+    const canOverlay =
       child.type === 'folder' && !nestedMounts.some((mount) => isWithin(mount.path, child.path));
-    return { ...child, exposure: child.type === 'link' ? 'link' : isPlain ? 'overlay' : 'readOnly' };
+    return { ...child, exposure: child.type === 'link' ? 'link' : canOverlay ? 'overlay' : 'readOnly' };
   });
 }
 
@@ -105,17 +105,17 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
 
 /**
  * Finds what other users may not read: files and folders in `configuration`, such as /etc/shadow and servers'
- * keys, and folders in `programs`. The paths in `needed` stay visible.
+ * keys, and folders in `programs`. The paths in `neededPaths` stay visible.
  */
 export async function privateFiles(
   world: World,
   where: {
     readonly configuration: string;
     readonly programs: readonly string[];
-    readonly needed: readonly string[];
+    readonly neededPaths: readonly string[];
   },
 ): Promise<PrivateFiles> {
-  const { configuration, programs, needed } = where;
+  const { configuration, programs, neededPaths } = where;
   const text = await runScriptFile(
     world,
     'find-private-files.sh',
@@ -128,6 +128,6 @@ export async function privateFiles(
     outputEntries
       .filter((line) => line.startsWith(type))
       .map((line) => line.slice(1))
-      .filter((path) => !needed.some((neededPath) => isWithin(neededPath, path) || isWithin(path, neededPath)));
+      .filter((path) => !neededPaths.some((neededPath) => isWithin(neededPath, path) || isWithin(path, neededPath)));
   return { files: pathsOfType('f'), directories: pathsOfType('d') };
 }

@@ -10,7 +10,7 @@ import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { writeScratch } from '../../process/files.js';
 
-const limits = { timeoutMs: 60_000, outputBytesMax: 4_096 };
+const trialRunLimits = { timeoutMs: 60_000, outputBytesMax: 4_096 };
 
 /**
  * Installs and runs the launcher (packages/launcher), a small executable that makes the system calls needed
@@ -56,7 +56,7 @@ export class Launcher {
       stagePlan(this.architecture, { steps }, directory),
     );
     const result = await this.#world.processes
-      .run({ command, args, env: {}, workingDirectory: directory, ...limits })
+      .run({ command, args, env: {}, workingDirectory: directory, ...trialRunLimits })
       .catch((cause: unknown) => {
         throw new RuntimeError(`${command} cannot run; is its disk mounted with noexec?`, { cause });
       });

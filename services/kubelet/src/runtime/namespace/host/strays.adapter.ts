@@ -12,10 +12,10 @@ const searchesMax = 20;
 export async function killContainerProcesses(directory: string): Promise<void> {
   // This string identifies the container's root mount in mountinfo. Drop its last path segment, so that
   // containers started by kubelab before 0.6 match too.
-  const mark = rootfsMark(directory).replace(/[^/]+$/, '');
+  const rootfsMarker = rootfsMark(directory).replace(/[^/]+$/, '');
   const hasContainerRoot = async (pid: string) => {
-    const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
-    return mounts.split('\n').some((line) => line.includes(mark) && line.split(' ')[4] === '/');
+    const mountInfo = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
+    return mountInfo.split('\n').some((line) => line.includes(rootfsMarker) && line.split(' ')[4] === '/');
   };
   for (let search = 0; search < searchesMax; search += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));

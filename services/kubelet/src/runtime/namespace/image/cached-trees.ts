@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { CacheEntries, EntryKey } from '@kubelab/registry';
 import type { World } from '@kubelab/world';
-import { idMaps } from '../../../machine/user-ids.adapter.js';
+import { readIdMaps } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
 import { readRecord, writeRecord } from '../../process/files.js';
 import { runScriptFile } from '../shell.js';
@@ -30,7 +30,7 @@ interface Tree {
  * owners of the files on disk.
  */
 export function treeKey(layers: readonly Layer[]): EntryKey {
-  const identity = JSON.stringify([idMaps(), layers.map(({ digest, diffId }) => [digest, diffId])]);
+  const identity = JSON.stringify([readIdMaps(), layers.map(({ digest, diffId }) => [digest, diffId])]);
   return `unpacked/${createHash('sha256').update(identity).digest('hex')}`;
 }
 

@@ -119,12 +119,12 @@ export class NamespaceImages {
       const image = await this.#toRunnableImage(await this.#readImageFiles(stored));
       return stored.source === 'registry' ? await withPullRecords(this.#options.world, image) : image;
     } catch (error) {
-      if (stored.source === 'registry' && !(await this.#isComplete(stored))) return undefined;
+      if (stored.source === 'registry' && !(await this.#hasAllBlobs(stored))) return undefined;
       return throwWithAdvice(stored, error);
     }
   }
 
-  async #isComplete({ name, manifest }: StoredImage): Promise<boolean> {
+  async #hasAllBlobs({ name, manifest }: StoredImage): Promise<boolean> {
     const blobs = await blobsOf(this.#store, name, manifest);
     return (await Promise.all(blobs.map(({ digest }) => this.#store.hasBlob(digest)))).every((has) => has);
   }
@@ -132,7 +132,7 @@ export class NamespaceImages {
   async #readImageFiles({ name, digest, manifest }: StoredImage): Promise<ImageFiles> {
     const store = this.#store;
     const [configBlob, ...blobs] = await blobsOf(store, name, manifest);
-    const config = configBlob === undefined ? {} : await store.json<ImageConfig>(configBlob.digest);
+    const config = configBlob === undefined ? {} : await store.readJson<ImageConfig>(configBlob.digest);
     const { registry, repository } = parseReference(name);
     const layers = layersOf(blobs, config, (blob) => store.blobPath(blob));
     return { config, layers, layout: undefined, imageRef: `${registry}/${repository}@${digest}` };
@@ -226,7 +226,7 @@ export class NamespaceImages {
   /** Unpacks layers while others are still being fetched. */
   async #unpackArriving({ config, layers, waitForBlob }: DownloadingImage): Promise<void> {
     await waitForBlob(config);
-    const imageConfig = await this.#store.json<ImageConfig>(config.digest);
+    const imageConfig = await this.#store.readJson<ImageConfig>(config.digest);
     const imageLayers = layersOf(layers, imageConfig, (digest) => this.#store.blobPath(digest));
     await this.unpacked.rootOf(imageLayers, {
       waitForBlob: ({ digest, sizeBytes }) => waitForBlob({ digest, size: sizeBytes }),
@@ -256,10 +256,10 @@ export class NamespaceImages {
     const store = this.#store;
     if ((await store.pulls()).length > 0) return; // A running pull has layers that belong to no image yet.
     const listStoredLayers = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
-    await this.unpacked.collectGarbage(await listStoredLayers(), { layouts: false });
+    await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: false });
     if (!(await isDiskFull())) return;
     await store.collectGarbage(); // Removes the blobs of replaced images and of abandoned pulls.
-    await this.unpacked.collectGarbage(await listStoredLayers(), { layouts: true });
+    await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: true });
     const createdBeforeMs = this.#options.world.clock.nowMs() - unusedMsMin;
     const candidates = (await store.list()).filter(
       ({ source, createdAtMs }) => source === 'registry' && createdAtMs < createdBeforeMs,
@@ -269,7 +269,7 @@ export class NamespaceImages {
       if (await this.unpacked.isUsed(await this.#layersOf(image))) continue;
       await store.remove(image.name);
       await store.collectGarbage();
-      await this.unpacked.collectGarbage(await listStoredLayers(), { layouts: true });
+      await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: true });
     }
   }
 

@@ -101,10 +101,10 @@ async function* readCheckedEntries(layer: Layer, budget: UnpackBudget): Entries 
  * faster than decompressing it twice.
  */
 async function extractOverLowerLayers(target: ExtractTarget, entries: Entries): Promise<void> {
-  const lower = new LowerLayers(target.root);
+  const lowerLayers = new LowerLayers(target.root);
   async function* removingReplaced(): Entries {
     for await (const entry of entries) {
-      if (!Buffer.isBuffer(entry)) await lower.removeReplaced(entry);
+      if (!Buffer.isBuffer(entry)) await lowerLayers.removeReplaced(entry);
       yield entry;
     }
   }
@@ -216,11 +216,11 @@ async function extract(
   { root, digest, toolsDirectory }: ExtractTarget,
   archive: AsyncIterable<Buffer> | number,
 ): Promise<void> {
-  const owners = hasSingleId() ? ['--no-same-owner'] : [];
+  const ownerFlags = hasSingleId() ? ['--no-same-owner'] : [];
   const scriptArgs = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
   // `recursive` accepts an existing mount point, which earlier versions left in the layers they unpacked.
   await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
-  const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...scriptArgs, ...extractCommand, ...owners], {
+  const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...scriptArgs, ...extractCommand, ...ownerFlags], {
     cwd: '/',
     env: { PATH: systemPath, LC_ALL: 'C' },
     stdio: [typeof archive === 'number' ? archive : 'pipe', 'ignore', 'pipe'],
@@ -251,10 +251,10 @@ export function toTarError(digest: string, stderrText: string): RuntimeError {
   const [, path, user, group] =
     /tar: (.*): Cannot change ownership to uid (\d+), gid (\d+): Invalid argument$/m.exec(stderrText) ?? [];
   if (path === undefined) return new RuntimeError(`layer ${digest}: ${stderrText}`);
-  const needed = Math.max(Number(user), Number(group));
+  const requiredIdCount = Math.max(Number(user), Number(group));
   return new MissingIdsError(
     `layer ${digest}: ${path} belongs to ${user}:${group}, but this cluster has only the ids 0 to ${userIdCount() - 1}; ` +
-      `give its user a range of at least ${needed} ids in /etc/subuid and /etc/subgid, then restart the cluster`,
+      `give its user a range of at least ${requiredIdCount} ids in /etc/subuid and /etc/subgid, then restart the cluster`,
   );
 }
 

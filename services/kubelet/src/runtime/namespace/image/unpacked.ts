@@ -109,19 +109,19 @@ export class UnpackedImages {
     options: UnpackOptions,
   ): Promise<string> {
     const world = this.#world;
-    const [layers = [], lower] = trees.slice(depth);
+    const [layers = [], lowerLayers] = trees.slice(depth);
     const folder = `${this.#directory}/${chainIdsOf(layers).at(-1) ?? 'empty'}`;
     if (await world.disk.exists(folder)) return folder;
     // The blobs of a layout are verified only when they are unpacked.
     const cache = options.layout === undefined ? await this.#store.cache() : undefined;
-    if (lower !== undefined) await cache?.touch(treeKey(lower));
+    if (lowerLayers !== undefined) await cache?.touch(treeKey(lowerLayers));
     if (cache !== undefined && (await cache.touch(treeKey(layers)))) {
       await this.#createTree(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
       if (await world.disk.exists(folder)) return folder;
     }
-    const lowerTreeFolder = lower && (await this.#ensureTree(trees, depth + 1, options));
+    const lowerTreeFolder = lowerLayers && (await this.#ensureTree(trees, depth + 1, options));
     await this.#createTree(folder, async (partial) => {
-      const treeRecord = await this.#unpack(partial, { lowerTreeFolder, layers: layers.slice(lower?.length), ...options });
+      const treeRecord = await this.#unpack(partial, { lowerTreeFolder, layers: layers.slice(lowerLayers?.length), ...options });
       if (cache !== undefined && depth < cachedTreesPerImage)
         await saveTree(world, { cache, layers, folder: partial }, treeRecord);
       return treeRecord;
@@ -214,15 +214,15 @@ export class UnpackedImages {
   }
 
   /**
-   * Removes the files that neither a container nor one of the `stored` images needs. With `layouts`, also
+   * Removes the files that neither a container nor one of the `stored` images needs. With `includesLayouts`, also
    * removes unused images from OCI image layouts, which can be unpacked again.
    */
   async collectGarbage(
     stored: readonly (readonly Layer[])[],
-    { layouts }: { readonly layouts: boolean },
+    { includesLayouts }: { readonly includesLayouts: boolean },
   ): Promise<void> {
     const { disk } = this.#world;
-    const needed = new Set(
+    const neededIds = new Set(
       stored.flatMap((layers) => {
         const chainIds = chainIdsOf(layers);
         return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((index) => chainIds[index]);
@@ -234,9 +234,9 @@ export class UnpackedImages {
       // Left over if a kubelet exited while it unpacked the image. A kubelet that is still unpacking holds
       // the lock.
       if (id.endsWith('.new')) await this.#store.withLock(lockNameOf(folder), () => disk.remove(folder));
-      if (id.includes('.') || needed.has(id)) continue;
+      if (id.includes('.') || neededIds.has(id)) continue;
       const { layout } = (await readRecord<UnpackedFile>(this.#world, `${folder}/image.json`)) ?? {};
-      if (!layouts && layout !== undefined && (await disk.exists(layout))) continue;
+      if (!includesLayouts && layout !== undefined && (await disk.exists(layout))) continue;
       const isRemoved = await this.#store.withLock(lockNameOf(folder), async () => {
         if (await this.#isUsed(folder)) return false;
         await disk.rename(folder, `${folder}.old`);

@@ -6,7 +6,7 @@ import { codeOf } from '@kubelab/world/helpers';
 import { RuntimeError } from '../../cri.js';
 
 /** The same limit as in the kernel (path_resolution(7)). */
-const linksMax = 40;
+const symlinksMax = 40;
 /** /etc/passwd has a few kilobytes even in the largest images. */
 const textBytesMax = 1024 * 1024;
 
@@ -25,7 +25,7 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
   const top = Buffer.from(root).toString('latin1');
   const remainingParts = path.split('/').reverse();
   let resolvedParts: string[] = [];
-  for (let links = 0; remainingParts.length > 0; ) {
+  for (let symlinksFollowed = 0; remainingParts.length > 0; ) {
     const part = remainingParts.pop() ?? '';
     if (part === '' || part === '.') continue;
     if (part === '..') {
@@ -33,13 +33,13 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
       continue;
     }
     const hostPath = [top, ...resolvedParts, part].join('/');
-    const target = await linkTarget(hostPath);
+    const target = await readLinkTarget(hostPath);
     if (target === undefined) {
       resolvedParts.push(part);
       continue;
     }
-    links += 1;
-    if (links > linksMax) return undefined;
+    symlinksFollowed += 1;
+    if (symlinksFollowed > symlinksMax) return undefined;
     if (target.startsWith('/')) resolvedParts = [];
     remainingParts.push(...target.split('/').reverse());
   }
@@ -63,7 +63,7 @@ export async function resolveFolderInRoot(root: string, path: string): Promise<s
   return stats?.isDirectory() === true ? resolved : undefined;
 }
 
-async function linkTarget(path: string): Promise<string | undefined> {
+async function readLinkTarget(path: string): Promise<string | undefined> {
   try {
     const bytes = bytesOf(path);
     return (await lstat(bytes)).isSymbolicLink() ? await readlink(bytes, 'latin1') : undefined;

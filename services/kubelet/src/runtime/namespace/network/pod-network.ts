@@ -57,7 +57,7 @@ export async function setUpPodNetwork(world: World, network: PodNetwork): Promis
     clusterCidrOf(network),
   ];
   await runScriptFile(world, 'network-up.sh', args, `network ${name}`);
-  await masquerade(world, network);
+  await ensureMasqueradeRule(world, network);
   if (network.ipv6Cidr !== undefined) await setUpIpv6(world, { name, podCidr: network.ipv6Cidr });
 }
 
@@ -65,7 +65,7 @@ export async function setUpPodNetwork(world: World, network: PodNetwork): Promis
  * Lets pods reach other networks with the machine's address. Returns the rule's nftables table, if any.
  * Idempotent.
  */
-export async function masquerade(world: World, network: PodNetwork): Promise<string | undefined> {
+export async function ensureMasqueradeRule(world: World, network: PodNetwork): Promise<string | undefined> {
   const { name, podCidr } = network;
   const nonMasqueradeCidr = nonMasqueradeCidrOf(network);
   if (nonMasqueradeCidr === undefined) return undefined;

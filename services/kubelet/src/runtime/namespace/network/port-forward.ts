@@ -20,7 +20,7 @@ export async function connectToPodPort(
   } catch (error) {
     if (!(error instanceof RuntimeError) || !error.message.includes('connection refused')) throw error;
   }
-  const relay = await world.processes.interactive({
+  const relay = await world.processes.spawnInteractive({
     command: 'nsenter',
     args: [`--net=/proc/${pid}/ns/net`, '--', nodePath, relayPath, String(port)],
     env: { PATH: systemPath },
